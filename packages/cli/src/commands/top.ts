@@ -15,7 +15,6 @@ const control = {
   home: '\u001b[H',
 };
 const untilLineEnd = '\u001b[K';
-const untilScreenEnd = '\u001b[J';
 
 /** `rserpool top`: what `dashboard` shows, in the terminal. */
 export const topCommand = defineCommand({
@@ -63,8 +62,11 @@ async function showUntilEnd(open: OpenWatch, ending: AbortController, signal: Ab
   const { stdin, stdout } = process;
   const draw = (): void => {
     // Some terminals do not know their size, and say 0.
-    const lines = topScreen(open.view(), { columns: stdout.columns || 80, rows: stdout.rows || 24 });
-    stdout.write(control.home + lines.map((line) => line + untilLineEnd).join('\n') + untilScreenEnd);
+    const size = { columns: stdout.columns || 80, rows: stdout.rows || 24 };
+    const lines = topScreen(open.view(), size);
+    // Each row is erased before it is written: after a full row, the cursor is still on the last character.
+    const rows = Array.from({ length: size.rows }, (_, row) => untilLineEnd + (lines[row] ?? ''));
+    stdout.write(control.home + rows.join('\n'));
   };
   const leave = (): void => void stdout.write(control.leave);
   process.once('exit', leave); // a second signal ends the process at once

@@ -1,7 +1,7 @@
 import type { ComponentView, PoolView } from '@rserpool/web/view';
 import { tableText } from './output.ts';
+import { poolTable } from './top-pools.ts';
 
-const barWidth = 10;
 const shownEvents = 6;
 
 export interface ScreenSize {
@@ -25,33 +25,10 @@ export function topScreen(view: PoolView, { columns, rows }: ScreenSize): readon
   ];
   const foot = events.map(({ atMs, who, title = who, text }) => [agoText(view.nowMs - atMs), title, text]);
   const last = foot.length === 0 ? [] : ['', ...tableLines(['EVENT', '', ''], foot)];
-  const space = rows - head.length - last.length - 2; // an empty line and the head of the table
-  const titles = [
-    'POOL',
-    'SERVER',
-    'LOAD',
-    'ERRORS',
-    'LATENCY',
-    'SESSIONS',
-    'HOME',
-    'HOST',
-    'VERSION',
-    'STATE',
-    'LABELS',
-    'CERTIFICATE EXPIRES',
-  ];
-  const servers = poolRows(components, space);
-  // Empty columns would push the others out of a narrow terminal.
-  const used = [...titles.keys()].filter(
-    (column) => column < 2 || servers.some((row) => Boolean(row[column])),
-  );
-  // Scripts read the printed table, whose released columns keep their places.
-  const isLast = (column: number): number => Number(['ERRORS', 'LATENCY'].includes(titles[column] ?? ''));
-  if (columns === Infinity) used.sort((one, other) => isLast(one) - isLast(other));
-  const cellsOf = (row: readonly string[]): string[] => used.map((column) => row[column] ?? '');
-  const pools = tableLines(cellsOf(titles), servers.map(cellsOf));
-  const shown = pools.slice(0, Math.max(0, space + 1));
-  return [...head, '', ...shown, ...last].slice(0, rows).map((line) => line.slice(0, columns));
+  const space = rows - head.length - last.length - 1; // after an empty line
+  return [...head, '', ...poolTable(components, columns, space), ...last]
+    .slice(0, rows)
+    .map((line) => (line.length > columns ? `${line.slice(0, columns - 1)}…` : line));
 }
 
 /** Programs read the RFCs' words in `--json`, and people read those of the manual. */
@@ -81,64 +58,6 @@ function idleLines({ components, unfit = [] }: PoolView, most: number): readonly
   const more =
     rows.length > most ? [`and ${rows.length - shown.length} more, which 'rserpool dump' lists`] : [];
   return ['', ...tableLines(['NOT SERVING', 'SERVER', 'HOST', 'STATE', 'REASON'], shown), ...more];
-}
-
-/** Each pool gets as many lines as the others. Failing and slow servers come first, since they look idle, and then the busiest. */
-function poolRows(components: readonly ComponentView[], space: number): readonly (readonly string[])[] {
-  const pools = new Map<string, ComponentView[]>();
-  for (const component of components) {
-    if (component.pool === undefined) continue;
-    const pool = pools.get(component.pool) ?? [];
-    pools.set(component.pool, pool);
-    pool.push(component);
-  }
-  const sessions = sessionsOf(components);
-  const rank = ({ load = 0, server }: ComponentView): number => load + (server?.trouble ? 2 : 0);
-  const servers = Math.max(0, Math.floor(space / pools.size) - 1);
-  return Array.from(pools, ([pool, elements]) => {
-    const loads = elements.flatMap(({ load }) => load ?? []);
-    const load = loads.length === 0 ? undefined : loads.reduce((sum, one) => sum + one, 0) / loads.length;
-    const all = elements.reduce((sum, { name }) => sum + (sessions.get(name) ?? 0), 0);
-    const count = `${elements.length}${servers > 0 && elements.length > servers ? ', the busiest:' : ''}`;
-    const busiest = elements.toSorted((one, other) => rank(other) - rank(one)).slice(0, servers);
-    return [
-      [pool, count, loadText(load), '', '', sessionsText(all)],
-      ...busiest.map(({ name, title, load: own, home, detail, server }) => [
-        '',
-        title,
-        loadText(own),
-        server?.errors ?? '',
-        server?.latency ?? '',
-        sessionsText(sessions.get(name) ?? 0),
-        home ?? '',
-        server?.host ?? '',
-        server?.version ?? '',
-        server?.state === 'serving'
-          ? `serving, ${server.trouble ? `${server.trouble}, ` : ''}${detail}`
-          : detail,
-        server?.labels ?? '',
-        server?.certificateExpiry ?? '',
-      ]),
-    ];
-  }).flat();
-}
-
-/** Sessions with each element, as far as users report them. */
-function sessionsOf(components: readonly ComponentView[]): ReadonlyMap<string, number> {
-  const sums = new Map<string, number>();
-  for (const { sessions = {} } of components)
-    for (const [name, count] of Object.entries(sessions)) sums.set(name, (sums.get(name) ?? 0) + count);
-  return sums;
-}
-
-function sessionsText(count: number): string {
-  return count === 0 ? '' : String(count);
-}
-
-function loadText(load: number | undefined): string {
-  if (load === undefined) return '';
-  const percent = `${(100 * load).toFixed(0)} %`.padStart(5);
-  return `${percent} ${'|'.repeat(Math.round(barWidth * load)).padEnd(barWidth)}`;
 }
 
 function agoText(ms: number): string {

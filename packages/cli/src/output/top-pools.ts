@@ -1,0 +1,166 @@
+import type { ComponentView } from '@rserpool/web/view';
+import { tableText } from './output.ts';
+
+const barWidth = 10;
+/** Of a pool's or host's name, once names are shortened. */
+const shortNameLength = 16;
+
+const titles = [
+  'POOL',
+  'SERVER',
+  'LOAD',
+  'ERRORS',
+  'LATENCY',
+  'SESSIONS',
+  'HOME',
+  'HOST',
+  'VERSION',
+  'STATE',
+  'LABELS',
+  'CERTIFICATE EXPIRES',
+] as const;
+type Title = (typeof titles)[number];
+type Row = Readonly<Partial<Record<Title, string | undefined>>>;
+
+/** What a narrow terminal does without, the least important first. A title stands for its whole column. */
+const omissions = [
+  'load bars',
+  'LABELS',
+  'state details',
+  'full names',
+  'HOME',
+  'CERTIFICATE EXPIRES',
+  'VERSION',
+  'SESSIONS',
+  'HOST',
+] as const;
+type Omission = (typeof omissions)[number];
+
+/**
+ * The table of pools and servers in `rserpool top`. If it is too wide, it leaves out details until it fits, and its last line names them.
+ * @param columns Infinity without a terminal
+ * @param rows the most lines that it may have
+ */
+export function poolTable(
+  components: readonly ComponentView[],
+  columns: number,
+  rows: number,
+): readonly string[] {
+  const linesWithout = (omitted: readonly Omission[], space: number): readonly string[] =>
+    tableLines(poolRows(components, space, omitted), omitted, columns === Infinity);
+  const fits = (lines: readonly string[]): boolean => lines.every(({ length }) => length <= columns);
+  const whole = linesWithout([], rows - 1);
+  if (fits(whole)) return whole.slice(0, Math.max(0, rows));
+
+  const space = rows - 2; // besides the titles and the last line
+  const omitted: Omission[] = [];
+  let lines = linesWithout(omitted, space);
+  for (const omission of omissions) {
+    if (fits(lines)) break;
+    const narrower = linesWithout([...omitted, omission], space);
+    if (narrower.join() !== lines.join()) omitted.push(omission);
+    lines = narrower;
+  }
+  const note = omitted.length === 0 ? [] : [`No room for: ${omitted.join(', ').toLowerCase()}`];
+  return [...lines.slice(0, Math.max(0, rows - 1)), ...note].slice(0, Math.max(0, rows));
+}
+
+function tableLines(rows: readonly Row[], omitted: readonly string[], isPrinted: boolean): readonly string[] {
+  const shown = titles.filter(
+    (title, column) => column < 2 || (!omitted.includes(title) && rows.some((row) => Boolean(row[title]))),
+  );
+  // Scripts read the printed table, whose released columns keep their places.
+  const isLast = (title: Title): number => Number(title === 'ERRORS' || title === 'LATENCY');
+  if (isPrinted) shown.sort((one, other) => isLast(one) - isLast(other));
+  const cells = rows.map((row) => shown.map((title) => row[title] ?? ''));
+  return tableText(shown, cells).split('\n');
+}
+
+/** Each pool gets as many lines as the others. Failing and slow servers come first, since they look idle, and then the busiest. */
+function poolRows(
+  components: readonly ComponentView[],
+  space: number,
+  omitted: readonly Omission[],
+): readonly Row[] {
+  const pools = new Map<string, ComponentView[]>();
+  for (const component of components) {
+    if (component.pool === undefined) continue;
+    const pool = pools.get(component.pool) ?? [];
+    pools.set(component.pool, pool);
+    pool.push(component);
+  }
+  const sessions = sessionsOf(components);
+  const rank = ({ load = 0, server }: ComponentView): number => load + (server?.trouble ? 2 : 0);
+  const servers = Math.max(0, Math.floor(space / pools.size) - 1);
+  return Array.from(pools, ([pool, elements]): Row[] => {
+    const loads = elements.flatMap(({ load }) => load ?? []);
+    const load = loads.length === 0 ? undefined : loads.reduce((sum, one) => sum + one, 0) / loads.length;
+    const all = elements.reduce((sum, { name }) => sum + (sessions.get(name) ?? 0), 0);
+    const busiest = elements.toSorted((one, other) => rank(other) - rank(one)).slice(0, servers);
+    return [
+      {
+        POOL: nameText(pool, omitted),
+        SERVER: countText(elements.length, busiest.length, omitted),
+        LOAD: loadText(load, omitted),
+        SESSIONS: sessionsText(all),
+      },
+      ...busiest.map((element) => serverRow(element, sessions.get(element.name) ?? 0, omitted)),
+    ];
+  }).flat();
+}
+
+function serverRow(element: ComponentView, sessions: number, omitted: readonly Omission[]): Row {
+  const { title, load, home, server } = element;
+  return {
+    SERVER: title,
+    LOAD: loadText(load, omitted),
+    ERRORS: server?.errors,
+    LATENCY: server?.latency,
+    SESSIONS: sessionsText(sessions),
+    HOME: home,
+    HOST: nameText(server?.host ?? '', omitted),
+    VERSION: server?.version,
+    STATE: stateText(element, omitted),
+    LABELS: server?.labels,
+    'CERTIFICATE EXPIRES': server?.certificateExpiry,
+  };
+}
+
+/** Sessions with each element, as far as users report them. */
+function sessionsOf(components: readonly ComponentView[]): ReadonlyMap<string, number> {
+  const sums = new Map<string, number>();
+  for (const { sessions = {} } of components)
+    for (const [name, count] of Object.entries(sessions)) sums.set(name, (sums.get(name) ?? 0) + count);
+  return sums;
+}
+
+function countText(all: number, shown: number, omitted: readonly Omission[]): string {
+  if (shown === 0 || shown === all) return String(all);
+  return omitted.length === 0 ? `${all}, the busiest:` : `${shown} of ${all}:`;
+}
+
+function stateText({ detail, server }: ComponentView, omitted: readonly Omission[]): string {
+  if (server === undefined) return detail;
+  if (omitted.includes('state details'))
+    return server.state === 'serving' ? (server.trouble ?? 'serving') : server.stateText;
+  if (server.state !== 'serving') return detail;
+  return `serving, ${server.trouble ? `${server.trouble}, ` : ''}${detail}`;
+}
+
+/** Keeps both ends: the hosts of a pool differ at the start (`web-1.example.org`) or at the end (`orders-7d9f8b6c5d-x2k1p`). */
+function nameText(name: string, omitted: readonly Omission[]): string {
+  if (name.length <= shortNameLength || !omitted.includes('full names')) return name;
+  const half = shortNameLength / 2;
+  return `${name.slice(0, half)}…${name.slice(1 - half)}`;
+}
+
+function sessionsText(count: number): string {
+  return count === 0 ? '' : String(count);
+}
+
+function loadText(load: number | undefined, omitted: readonly Omission[]): string {
+  if (load === undefined) return '';
+  const percent = `${(100 * load).toFixed(0)} %`.padStart(5);
+  if (omitted.includes('load bars')) return percent;
+  return `${percent} ${'|'.repeat(Math.round(barWidth * load)).padEnd(barWidth)}`;
+}

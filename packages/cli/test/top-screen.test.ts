@@ -1,0 +1,67 @@
+import type { ComponentView, PoolView } from '@rserpool/web/view';
+import { expect, test } from 'vitest';
+import { topScreen } from '../src/output/top-screen.ts';
+
+function server(number: number, host: string, about: object = {}): ComponentView {
+  const name = `0x0000000${number}`;
+  return {
+    ...{ name, title: name, kind: 'element', pool: 'orders', state: 'works', verbs: [], home: 'R1' },
+    ...{ load: number / 10, detail: `tcp/10.0.0.${number}:8080` },
+    server: {
+      ...{ host, version: '1.4', labels: 'zone=a', owner: '', certificateExpiry: '', isDrained: false },
+      ...{ state: 'serving', stateText: 'serving', reason: '', errors: '0 %', latency: '31 ms', ...about },
+    },
+  };
+}
+
+function poolLines(components: readonly ComponentView[], columns: number, rows = 24): readonly string[] {
+  const view: PoolView = { nowMs: 0, components, notes: [], totals: [] };
+  const lines = topScreen(view, { columns, rows });
+  return lines.slice(lines.findIndex((line) => line.startsWith('POOL')));
+}
+
+const servers = [server(3, 'web-1'), server(1, 'web-2', { trouble: 'failing', errors: '50 %' })];
+
+test('at 80 columns, the state of each server is whole, and the last line names what is left out', () => {
+  expect(poolLines(servers, 80)).toEqual([
+    'POOL    SERVER      LOAD   ERRORS  LATENCY  HOME  HOST   VERSION  STATE',
+    'orders  2            20 %',
+    '        0x00000001   10 %  50 %    31 ms    R1    web-2  1.4      failing',
+    '        0x00000003   30 %  0 %     31 ms    R1    web-1  1.4      serving',
+    'No room for: load bars, labels, state details',
+  ]);
+});
+
+test('a wide terminal shows everything', () => {
+  const lines = poolLines(servers, 130);
+  expect(lines).toHaveLength(4);
+  expect(lines[3]).toMatch(/30 % \|\|\| .* serving, tcp\/10\.0\.0\.3:8080 +zone=a$/);
+});
+
+test('long host names keep both ends, and a pool says how many of its servers are shown', () => {
+  const pods = [1, 2, 3, 4].map((number) => server(number, `orders-7d9f8b6c5d-x2k${number}p`));
+  expect(poolLines(pods, 80, 8)).toEqual([
+    'POOL    SERVER      LOAD   ERRORS  LATENCY  HOST              VERSION  STATE',
+    'orders  2 of 4:      25 %',
+    '        0x00000004   40 %  0 %     31 ms    orders-7…d-x2k4p  1.4      serving',
+    '        0x00000003   30 %  0 %     31 ms    orders-7…d-x2k3p  1.4      serving',
+    'No room for: load bars, labels, state details, full names, home',
+  ]);
+});
+
+test('at every width from 60, the state is whole', () => {
+  const pod = server(1, 'orders-7d9f8b6c5d-x2k1p', {
+    certificateExpiry: '2030-01-01 00:00',
+    trouble: 'slow',
+  });
+  for (let columns = 60; columns <= 170; columns++)
+    expect(poolLines([pod], columns)[2], `${columns} columns`).toMatch(/ slow(, tcp\S+:8080)?( |$)/);
+});
+
+test('a reason that is too long ends with an ellipsis', () => {
+  const sick = server(1, 'web-1', { state: 'sick', stateText: 'sick', reason: 'x'.repeat(90) });
+  const view = { nowMs: 0, components: [], unfit: [sick], notes: [], totals: [] };
+  expect(topScreen(view, { columns: 80, rows: 24 })).toContain(
+    `orders       0x00000001  web-1  sick   ${'x'.repeat(40)}…`,
+  );
+});
