@@ -33,6 +33,16 @@ describe.skipIf(lacks(missingLinux('util-linux'), missingProgram('script')))('in
     expect(registrar.stdout).not.toContain('info');
   });
 
+  test('dump counts in plain words, and keeps the words that scripts match for a pipe', async () => {
+    const { asap, enrp } = await startRegistrar('--id', '0xa1');
+    await new CliProcess(['serve', 'echo', '--json', '--registrar', asap]).event('ready');
+    const { stdout } = await new CliProcess(['dump', enrp], inTerminal).end();
+    expect(stdout).toMatch(/^registrar 0x000000a1: 1 pool, 1 server \(1 own\), 0 peers\s/);
+    expect((await runCli(['dump', enrp])).stdout).toMatch(
+      /^registrar 0x000000a1: 1 pools, 1 elements \(1 own\), 0 peers\n/,
+    );
+  });
+
   test.each(['q', '\u0003'])('top shows what happens until %j, and cleans up', async (key) => {
     const { asap, enrp } = await startRegistrar();
     const top = new CliProcess(['top', enrp, '--interval', '100'], inTerminal);

@@ -39,8 +39,9 @@ export const dumpCommand = defineCommand({
     const registrar = await Registrars.at(address, options, settings.timeout);
     try {
       const view = await registrar.read({ mayBecomePeer: true });
+      const servers = view.servers.filter(commandRulesOf(settings).isListed);
       if (settings.json) output.json({ address, ...view });
-      else printView({ ...view, servers: view.servers.filter(commandRulesOf(settings).isListed) }, output);
+      else printView({ ...view, servers }, output, process.stdout.isTTY);
     } finally {
       await registrar.close();
     }
