@@ -6,6 +6,10 @@ import { build } from 'esbuild';
 
 const file = (path) => fileURLToPath(new URL(path, import.meta.url));
 
+// The owner fills in the repository: see CONTRIBUTING.md.
+const { repository } = JSON.parse(readFileSync(file('../../package.json'), 'utf8'));
+const repositoryPage = repository?.url?.replace(/^git\+|\.git$/g, '') ?? '';
+
 // The pool of the live page sends packets, and has a service of its own. What other worlds need is left out, because it would be a twentieth of the page.
 const leaveOut = {
   name: 'leave-out',
@@ -44,6 +48,7 @@ for (const { entry, title, output, options } of [
     format: 'iife',
     target: 'es2022',
     conditions: ['@rserpool/source'],
+    define: { REPOSITORY_PAGE: JSON.stringify(repositoryPage) },
     jsx: 'automatic',
     jsxImportSource: 'preact',
     ...options,

@@ -20,12 +20,13 @@ const removalReasons: Readonly<Record<RemovalReason, string>> = {
   'unreachable-from-here': 'a registrar cannot reach it',
 };
 
-/** @param text of `sentenceOf` */
+/** @param text of `sentenceOf`, or of the demo's progress */
 export function plainSentence(text: string): string {
   const [, reason] = Object.entries(removalReasons).find(([code]) => text === `${removal}${code}`) ?? [];
   if (reason !== undefined) return removal + reason;
   return text
     .replace(/^has its home at /, 'is now watched by ')
+    .replace(/^the users stop/, 'the clients stop')
     .replace(/^(took over \d+) element/, '$1 server')
     .replace(/^(killed .*), the home of /, '$1, while it watches ');
 }
@@ -37,6 +38,25 @@ const totalNames = new Map([
   ['answers', 'pings answered'],
   ['lost', 'pings lost'],
 ]);
+
+/** The names of totals whose value is 1. */
+const singulars = new Map([
+  ['pools', 'pool'],
+  ['servers', 'server'],
+  ['clients', 'client'],
+  ['answers', 'answer'],
+  ['pictures', 'picture'],
+  ['pings answered', 'ping answered'],
+  ['pings lost', 'ping lost'],
+  ['points lost', 'point lost'],
+  ['sessions moved', 'session moved'],
+]);
+
+/** What follows a total's value on the page: `1 pool`, `2 pools`. @param name in plain words */
+export function totalLabel(name: string, value: string): string {
+  if (value === '1') return singulars.get(name) ?? name;
+  return name === 'registrars' && value.endsWith(' of 1') ? 'registrar' : name;
+}
 
 export function inPlainWords(view: PoolView): PoolView {
   return {

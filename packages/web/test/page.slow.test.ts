@@ -286,7 +286,59 @@ describe.skipIf(isMissing)('the live page', () => {
     await page.setViewportSize({ width: 390, height: 800 });
     await expect.poll(() => page.locator('.map path').count(), patient).toBe(1);
   });
+
+  test.each([390, 1366])(
+    'at %i pixels, no line of the dashboard crosses a box or a heading',
+    async (width) => {
+      const common = { detail: 'tcp/10.0.0.1:8080', state: 'works', verbs: [] } as const;
+      const about = { host: 'web', version: '1', labels: '', owner: '', certificateExpiry: '', reason: '' };
+      const server = { ...about, state: 'serving', stateText: 'serving', isDrained: false } as const;
+      const components: ComponentView[] = [
+        ...['R1', 'R2', 'R3'].map((name) => ({ ...common, name, title: name, kind: 'registrar' as const })),
+        ...['a', 'b', 'c', 'd', 'e', 'f', 'g'].map((name, index) => ({
+          ...{ ...common, name, title: name, kind: 'element' as const, home: 'R1', server },
+          pool: index < 4 ? 'orders' : 'payments',
+        })),
+        { ...common, name: 'U1', title: 'U1', kind: 'user', sessions: { a: 1, g: 1 } },
+      ];
+      const page = await open((await serveView('network', components)).url, {
+        viewport: { width, height: 800 },
+      });
+      for (const [name, lines] of Object.entries({ R1: 7, a: 2, f: 1, U1: 2 })) {
+        await page.locator(`[name=${name}]`).click();
+        await expect.poll(() => page.locator('.map path[d^=M]').count(), patient).toBe(lines);
+        expect(await page.evaluate(crossedTexts), name).toEqual([]);
+      }
+      expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
+    },
+  );
+
+  test('the page explains RSerPool, and names a page of the manual that exists', async () => {
+    const page = await open('#seed=1&at=1');
+    await page.getByText('What is RSerPool?').press(' ');
+    const link = page.getByRole('link', { name: 'RFC 5351' });
+    expect(await link.getAttribute('href')).toBe('https://www.rfc-editor.org/rfc/rfc5351.html');
+    expect(await link.getAttribute('target')).toBe('_blank');
+    const [manualPage = 'none'] = /docs\/[\w/]+\.md/.exec(await page.locator('.about').innerHTML()) ?? [];
+    expect(existsSync(new URL(`../../../${manualPage}`, import.meta.url)), manualPage).toBe(true);
+  });
 });
+
+/** Evaluates to the texts of the boxes and headings that a line of the map passes through. */
+const crossedTexts = `{
+  const origin = document.querySelector('.map svg').getBoundingClientRect();
+  const points = [...document.querySelectorAll('.map path')].flatMap((path) =>
+    Array.from({ length: path.getTotalLength() / 2 }, (_, index) => path.getPointAtLength(2 * index)),
+  );
+  const isCrossed = ({ left, right, top, bottom }) =>
+    points.some(({ x, y }) => {
+      const [pageX, pageY] = [origin.left + x, origin.top + y];
+      return pageX > left + 2 && pageX < right - 2 && pageY > top + 2 && pageY < bottom - 2;
+    });
+  [...document.querySelectorAll('.component, .group h2')]
+    .filter((box) => isCrossed(box.getBoundingClientRect()))
+    .map((box) => box.textContent);
+}`;
 
 /**
  * What every browser shows, with any font: texts, and the pictures without their letters. Not a screenshot: even the same Chromium smooths the

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type PoolEvent, sentenceOf } from '../src/events.ts';
-import { inPlainWords, plainSentence } from '../src/plain-words.ts';
+import { inPlainWords, plainSentence, totalLabel } from '../src/plain-words.ts';
 
 test.each<[PoolEvent, string]>([
   [
@@ -38,4 +38,16 @@ test('a view names servers and clients, and says what a registrar does', () => {
     'Server A: 1 session, watched by R1',
     'Anna: looks for a server',
   ]);
+});
+
+test.each([
+  ['1', 'pools', 'pool'],
+  ['11', 'pools', 'pools'],
+  ['0', 'servers', 'servers'],
+  ['1', 'sessions moved', 'session moved'],
+  ['1', 'sick', 'sick'],
+  ['1 of 1', 'registrars', 'registrar'],
+  ['1 of 2', 'registrars', 'registrars'],
+])('the total %s of "%s" is labelled "%s"', (value, name, label) => {
+  expect(totalLabel(name, value)).toBe(label);
 });

@@ -1,7 +1,8 @@
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { inPlainWords } from '../plain-words.ts';
+import { inPlainWords, totalLabel } from '../plain-words.ts';
 import type { Deed, PoolView } from '../view.ts';
+import { About } from './about.tsx';
 import { Legend } from './legend.tsx';
 import { PoolMap } from './map.tsx';
 import type { Mode } from './modes.ts';
@@ -123,6 +124,7 @@ function Header({ mode, problem, view }: HeaderProperties): JSX.Element {
       <strong role="status">{problem}</strong>
       <Totals view={view} />
       <p>{mode.introduction}</p>
+      <About />
     </header>
   );
 }
@@ -132,7 +134,7 @@ function Totals({ view }: { readonly view: PoolView }): JSX.Element {
     <dl class="totals">
       {view.totals.map(([name, value]) => (
         <div key={name}>
-          <dt>{name}</dt>
+          <dt>{totalLabel(name, value)}</dt>
           <dd>{value}</dd>
         </div>
       ))}
@@ -156,6 +158,7 @@ function useKeys(onPressed: (event: KeyboardEvent) => boolean): void {
 /** Whether what has the focus needs this key itself: to write, to change its value, or to scroll. */
 function isKeyOf(target: Element, key: string): boolean {
   if (target.matches('[type=search]')) return key !== 'ArrowDown'; // which leads to what it found
+  if (target.matches('summary')) return key === ' ';
   const isMoving = key === ' ' || key.startsWith('Arrow');
   return target.matches('select') || (isMoving && target.closest('input, ol, pre') !== null);
 }

@@ -22,9 +22,9 @@ interface LegendProperties {
 export function Legend({ view, hasTraffic }: LegendProperties): JSX.Element {
   return (
     <p class="legend">
-      <span class="tasks">{roles.map(({ label, task }) => `${label} ${task}. `)}</span>
-      An upper line joins a server to the registrar that watches it. A lower line is a session: a client's
-      conversation with a server. A server's bar is its load.
+      <span class="tasks">{roles.map(({ label, task }) => `${label} ${task}. `)}</span>A line joins each
+      server to the registrar that watches it. A line from a client is a session: its conversation with a
+      server. A server's bar is its load.
       {view.components.some(({ policy }) => policy !== undefined) &&
         " A pool's policy decides which of its servers a client gets."}
       {hasTraffic && ' Dots are messages.'}

@@ -2,7 +2,7 @@ import type { CSSProperties, JSX, RefObject } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { ComponentView } from '../view.ts';
 import { colourOf } from './colours.ts';
-import { curveBetween, pathOf, pointOn } from './places.ts';
+import { curveBetween, detourBetween, pathOf, pointOn } from './places.ts';
 import type { Flow, Traffic } from './source.ts';
 
 type MapRef = RefObject<HTMLDivElement | null>;
@@ -10,7 +10,7 @@ type MapRef = RefObject<HTMLDivElement | null>;
 interface LinesProperties {
   readonly map: MapRef;
   readonly components: readonly ComponentView[];
-  /** Name of a component: the lines of others are left out. */
+  /** Name of a component: the lines of others are left out, and its own go around the other components. */
   readonly only: string | undefined;
   /** The elements are too many for lines from a registrar: they are marked instead. */
   readonly areCells: boolean;
@@ -33,8 +33,11 @@ export function Lines({ map, components, only, areCells }: LinesProperties): JSX
   useLayoutEffect(() => {
     if (map.current === null || svg.current === null) return;
     for (const [index, [from, to]] of lines.entries()) {
-      const curve = curveBetween(map.current, from, to);
-      svg.current.children[index]?.setAttribute('d', curve === undefined ? '' : pathOf(curve));
+      const path =
+        only === undefined
+          ? pathOf(curveBetween(map.current, from, to))
+          : detourBetween(map.current, from, to);
+      svg.current.children[index]?.setAttribute('d', path);
     }
   });
   return (

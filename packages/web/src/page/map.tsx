@@ -29,14 +29,14 @@ export function PoolMap({ map, view, selected, onSelect, traffic }: MapPropertie
     row: view.components.filter(({ kind }) => kind === role.kind),
   }));
   const isCrowded = rows.some(({ row }) => row.length > mostBoxes);
-  // Lines to the second line of a row would pass behind other boxes, and seem to end there. So only the selected box has lines, in front.
+  // Lines to the second line of a row would pass behind other boxes, and seem to end there. So only the selected box has lines, which take a detour.
   const [isWrapped, setWrapped] = useState(false);
   useLayoutEffect(() => setWrapped(!isCrowded && map.current !== null && hasWrappedRow(map.current)));
   const hasFewLines = isCrowded || isWrapped;
   return (
     <>
       {isCrowded && <Filter value={filter} onChange={setFilter} />}
-      <div class={`map${isCrowded ? ' crowded' : ''}${hasFewLines ? ' few-lines' : ''}`} ref={map}>
+      <div class={`map${isCrowded ? ' crowded' : ''}`} ref={map}>
         <Lines
           map={map}
           components={view.components}

@@ -49,7 +49,7 @@ export function SelectedControls({ selected, onDeeds }: SelectedProperties): JSX
   );
 }
 
-function aboutText({ pool, policy, server }: ComponentView): string {
+function aboutText({ pool, policy, home, server }: ComponentView): string {
   const facts = {
     state: server?.stateText,
     reason: server?.reason,
@@ -58,6 +58,7 @@ function aboutText({ pool, policy, server }: ComponentView): string {
     'certificate until': server?.certificateExpiry,
     pool,
     policy,
+    'watched by': home,
     host: server?.host,
     version: server?.version,
     identity: server?.owner,

@@ -23,9 +23,32 @@ export function curveBetween(map: HTMLElement, from: string, to: string): Curve 
   };
 }
 
-export function pathOf({ x1, y1, x2, y2 }: Curve): string {
+export function pathOf(curve: Curve | undefined): string {
+  if (curve === undefined) return '';
+  const { x1, y1, x2, y2 } = curve;
   const middle = (y1 + y2) / 2;
   return `M${x1} ${y1}C${x1} ${middle} ${x2} ${middle} ${x2} ${y2}`;
+}
+
+/** Between the right edge of the map and a detour, in pixels. The panel's padding has room for it. */
+const detourMargin = 6;
+
+/**
+ * A path around the other components, for rows that take several lines. It leaves each end downwards, and follows the gap below it to the
+ * right margin.
+ */
+export function detourBetween(map: HTMLElement, from: string, to: string): string {
+  const components = map.getElementsByTagName('button');
+  const halves = [components.namedItem(from), components.namedItem(to)].map((box) => {
+    if (box === null) return undefined;
+    const gap = Number.parseFloat(getComputedStyle(box.parentElement ?? box).rowGap);
+    const bottom = box.offsetTop + box.offsetHeight;
+    return { x: box.offsetLeft + box.offsetWidth / 2, bottom, gapY: bottom + gap / 2 };
+  });
+  const [start, end] = halves;
+  if (start === undefined || end === undefined) return '';
+  const marginX = map.offsetWidth + detourMargin;
+  return `M${start.x} ${start.bottom}V${start.gapY}H${marginX}V${end.gapY}H${end.x}V${end.bottom}`;
 }
 
 /** A point of the curve. @param share of the way, from 0 to 1 */
