@@ -1,10 +1,12 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import type { ComponentView } from '@rserpool/web/view';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { ExitCode } from '../../cli/src/exit-code.ts';
 import { CliProcess, endAll } from '@rserpool/testkit/cli-process';
+import { stories } from '../../web/src/page/stories.ts';
 import { isRunning, processIds } from './demo-processes.ts';
 import { postDeed, watchPage } from './watch-page.ts';
 
@@ -39,6 +41,28 @@ test('the demo kills elements and a registrar, loses nothing, and leaves no proc
   expect(processIds(stdout)).toHaveLength(10);
   expect(processIds(stdout).filter(isRunning)).toEqual([]);
 });
+
+test('the address stays on a screen of 24 rows, and the summary names commands that show a pool', async () => {
+  const { code, stdout } = await new CliProcess(['demo', '--duration', '8']).end();
+  const lines = stdout.split('\n');
+  const url = /^To watch .*, open (http\S+)$/.exec(lines[0] ?? '')?.[1] ?? 'no address';
+  const summaryStart = lines.findIndex((line) => line.startsWith('user '));
+  expect(summaryStart).toBeGreaterThan(24);
+  for (let end = 24; end < summaryStart; end++) expect(lines.slice(end - 23, end).join('\n')).toContain(url);
+  expect(stdout).not.toContain('\u001b');
+  expect([code, lines.at(-1)]).toEqual([ExitCode.ok, 'Nothing was lost.']);
+
+  const [demoArguments = [], liveArguments = []] = lines
+    .slice(-23)
+    .flatMap((line) => /^ +npx --no-install rserpool (.*)$/.exec(line)?.[1] ?? [])
+    .map((command) => command.split(' '));
+  expect((await new CliProcess(liveArguments).end()).stdout).toMatch(/^file:.*live\.html$/);
+  expect(demoArguments).toEqual(['demo', '--duration', '1h']);
+  const waiting = new CliProcess(demoArguments);
+  await waiting.line('Ben has a session');
+  waiting.kill('SIGINT');
+  expect((await waiting.end()).code).toBe(ExitCode.interrupted);
+}, 120_000);
 
 test('over TLS, Ctrl-C ends the demo and all its processes', async () => {
   const demo = new CliProcess(['demo', '--tls']);
@@ -134,3 +158,37 @@ test.each([
     expect(processIds(stdout).filter(isRunning)).toEqual([]);
   },
 );
+
+test('at every moment the busiest server is in the middle of a tile, which moves when a visitor kills it', async () => {
+  const demo = new CliProcess(['demo', '--json']);
+  const url = new URL(String((await demo.event('page'))['url']));
+  const { view, leave } = await watchPage(url);
+  const deedsOf = (title: string) => {
+    const latest = view();
+    return (latest && stories.find((story) => story.title === title)?.deeds(latest)) ?? [];
+  };
+  const isMidTile = () => view()?.components.some((component) => component.isMidTile) === true;
+  const canAct = () => view()?.components.some(({ verbs }) => verbs.length > 0) === true;
+  await expect.poll(() => isMidTile() && canAct(), patient).toBe(true);
+
+  // Without failures, until each client has rested once.
+  while (!view()?.pictures?.every(({ number }) => number >= 2)) {
+    expect(isMidTile(), `at ${view()?.nowMs} ms`).toBe(true);
+    await setTimeout(100);
+  }
+  // Two kills come just when a client has finished a picture, and two whenever the previous one is over.
+  for (const waitsForRest of [true, false, true, false]) {
+    const completed = () => demo.stdout.match(/"type":"picture"/g)?.length;
+    const before = completed();
+    if (waitsForRest) await expect.poll(completed, patient).not.toBe(before);
+    const who = deedsOf('Kill the busiest server')[0]?.who ?? '';
+    const printed = demo.stdout.length;
+    expect(await postDeed(url, 'kill', who)).toEqual([204, '']);
+    await expect.poll(() => demo.stdout.slice(printed), patient).toMatch(new RegExp(`part \\d: ${who} → `));
+    await expect.poll(() => deedsOf('Start everything'), patient).toEqual([{ verb: 'start', who }]);
+    expect(await postDeed(url, 'start', who)).toEqual([204, '']);
+    await expect.poll(() => demo.stdout.slice(printed), patient).toContain(`${who} started`);
+  }
+  leave();
+  expect((await demo.end()).code).toBe(ExitCode.ok);
+}, 120_000);

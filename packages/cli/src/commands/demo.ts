@@ -6,12 +6,22 @@ import { transportNames } from 'rserpool';
 import { ExitCode } from '../exit-code.ts';
 import type { Output } from '../output/output.ts';
 import { printDemoResult } from '../output/print-demo-result.ts';
+import { RemindingOutput } from '../output/reminding-output.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { wrongOption } from '../settings/option-file.ts';
 import { choice, duration, flag, inGroup, parsed, withDefault } from '../settings/setting.ts';
 
 const storyMs = 18_000;
 const anywhere = { host: '0.0.0.0', port: 0 };
+/** Runs the command in a clone and in a project that has the package. It never downloads a package of that name. */
+const rserpool = 'npx --no-install rserpool';
+
+/** Each command has a line of its own, because zsh and cmd.exe do not take `#` for a comment. */
+const nextSteps = `The demo has ended. To run it again, and have an hour to open its page:
+  ${rserpool} demo --duration 1h
+To watch a simulated pool in your browser, without any processes:
+  ${rserpool} live
+`;
 
 /** `rserpool demo`: runs a whole system on this machine, and kills parts of it while clients send requests. */
 export const demoCommand = defineCommand({
@@ -42,6 +52,7 @@ export const demoCommand = defineCommand({
   logLevel: 'warn',
   examples: [
     ['demo', 'three registrars, five servers and two clients on 127.0.0.1, for half a minute'],
+    ['demo --duration 1h', 'wait up to an hour for you to open the page'],
     ['demo --transport tcp', 'the same over TCP instead of SCTP in UDP'],
     ['demo --tls', 'the same over TLS'],
     ['demo --invite', 'let other machines add servers, which the same page shows and kills'],
@@ -79,11 +90,12 @@ export const demoCommand = defineCommand({
       onInvitation: (invitation) => printer.invitation(invitation),
       onEvent,
       progress: (text) => printer.progress(text),
-    });
+    }).finally(() => printer.end());
     const problems = demoProblems(result);
     if (settings.json) output.json({ event: 'result', ...result, problems });
     else {
       printDemoResult(result, output);
+      output.line(nextSteps);
       output.line(problems.length === 0 ? 'Nothing was lost.' : `Failed: ${problems.join('; ')}.`);
     }
     return problems.length === 0 ? ExitCode.ok : ExitCode.failure;
@@ -93,26 +105,38 @@ export const demoCommand = defineCommand({
 /** Prints what happens, for people or as JSON. */
 class DemoPrinter {
   readonly #output: Output;
+  readonly #lines: RemindingOutput;
   readonly #isJson: boolean;
   readonly #startMs = performance.now();
 
   constructor(output: Output, isJson: boolean) {
     this.#output = output;
     this.#isJson = isJson;
+    this.#lines = new RemindingOutput({
+      isTerminal: process.stdout.isTTY && process.env['TERM'] !== 'dumb',
+      columns: () => (process.stdout.isTTY ? process.stdout.columns : 0),
+      line: (text) => output.line(text),
+    });
   }
 
   page(url: string): void {
-    if (this.#isJson) this.#output.json({ event: 'page', url });
-    else this.#output.line(`To watch these processes and to kill them yourself, open ${url}`);
+    if (this.#isJson) return this.#output.json({ event: 'page', url });
+    this.#lines.line(`To watch these processes and to kill them yourself, open ${url}`);
+    this.#lines.remind(`\nThe demo keeps running while this page is open:\n  ${url}\n`);
+  }
+
+  /** The page is gone, so its address is of no more use. */
+  end(): void {
+    if (!this.#isJson) this.#lines.end('');
   }
 
   invitation(invitation: Invitation): void {
     const join = invitationText(invitation);
     // Shells take the brackets of an IPv6 address for a pattern.
-    const command = `npx --no-install rserpool demo --join ${join.includes('[') ? `"${join}"` : join}`;
+    const command = `${rserpool} demo --join ${join.includes('[') ? `"${join}"` : join}`;
     if (this.#isJson) this.#output.json({ event: 'invitation', join, command });
     else
-      this.#output.line(
+      this.#lines.line(
         `\nTo add another machine, run this there, in a clone or where the package is installed. It contains a secret.\n\n  ${command}\n`,
       );
   }
@@ -120,14 +144,21 @@ class DemoPrinter {
   event(who: string, event: PoolEvent): void {
     // A complete picture every few seconds would push the addresses off the screen.
     if (event.type === 'picture' && event.missingPoints === 0 && !this.#isJson) return;
-    const sentence = sentenceOf(event);
-    this.progress(`${who} ${this.#isJson ? sentence : plainSentence(sentence)}`, { who, ...event });
+    this.#print(`${who} ${this.#worded(sentenceOf(event))}`, { who, ...event });
+  }
+
+  progress(text: string): void {
+    this.#print(this.#worded(text), {});
+  }
+
+  #worded(sentence: string): string {
+    return this.#isJson ? sentence : plainSentence(sentence);
   }
 
   /** @param fields for JSON */
-  progress(text: string, fields: object = {}): void {
+  #print(text: string, fields: object): void {
     const atMs = performance.now() - this.#startMs;
     if (this.#isJson) this.#output.json({ event: 'progress', atMs: Math.round(atMs), text, ...fields });
-    else this.#output.line(`${(atMs / 1000).toFixed(1).padStart(5)} s  ${text}`);
+    else this.#lines.line(`${(atMs / 1000).toFixed(1).padStart(5)} s  ${text}`);
   }
 }

@@ -3,7 +3,6 @@ import { nameOf } from '@rserpool/web/cast';
 import type { Output } from './output.ts';
 
 export function printDemoResult(result: DemoResult, output: Output): void {
-  output.line('');
   output.table(
     ['user', 'sent', 'answered', 'lost', 'sent again', 'duplicated', 'failovers', 'failover times'],
     result.users.map((user) => [
