@@ -1,6 +1,6 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Application } from 'typedoc';
 import { readOptions } from './command-line.ts';
@@ -27,6 +27,9 @@ try {
   if (project !== undefined) {
     typedoc.validate(project);
     await typedoc.generateOutputs(project);
+    // TypeDoc copies a linked page that it does not know, and links to the raw Markdown.
+    for (const path of project.files.getMediaPaths().filter((each) => each.endsWith('.md')))
+      typedoc.logger.error(`${relative(folder, path)} is linked, but is not a page of the site`);
   }
   if (project === undefined || typedoc.logger.hasErrors() || typedoc.logger.hasWarnings())
     process.exitCode = 1;

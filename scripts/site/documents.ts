@@ -17,26 +17,39 @@ export function writeDocuments(root: string, folder: string, repositoryUrl: stri
   const sections = sectionsOf(read(indexPage));
   const pages = new Set([homePage, indexPage, ...sections.flatMap((section) => section.pages)]);
 
-  function write(page: string, text: string, frontMatter?: object): string {
+  function write(page: string, text: string): string {
     const path = join(folder, page);
-    const head = frontMatter === undefined ? '' : `---\n${JSON.stringify(frontMatter)}\n---\n\n`; // JSON is YAML
     mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, head + withSiteLinks(text, page, pages, repositoryUrl));
+    writeFileSync(path, withGitHubAnchors(withSiteLinks(text, page, pages, repositoryUrl)));
     return path;
   }
 
   cpSync(join(root, 'docs/images'), join(folder, 'docs/images'), { recursive: true });
   for (const page of pages)
-    write(page, read(page), page === homePage ? undefined : { title: titleOf(page, read(page)) });
-  const sectionPages = sections.map(({ title, text, pages: children }, index) =>
-    write(`docs/section-${index}.md`, text, {
-      title,
-      children: Object.fromEntries(
-        children.map((child) => [titleOf(child, read(child)), posix.relative('docs', child)]),
-      ),
-    }),
-  );
+    write(page, (page === homePage ? '' : frontMatter(titleOf(page, read(page)))) + read(page));
+  const sectionPages = sections.map(({ title, text, pages: children }, index) => {
+    const titled = children.map((child): Child => [
+      titleOf(child, read(child)),
+      posix.relative('docs', child),
+    ]);
+    return write(`docs/section-${index}.md`, frontMatter(title, titled) + text);
+  });
   return { readme: join(folder, homePage), projectDocuments: [join(folder, indexPage), ...sectionPages] };
+}
+
+type Child = readonly [title: string, path: string];
+
+/** YAML in block style, since TypeDoc silently ignores front matter that contains a brace. */
+function frontMatter(title: string, children: readonly Child[] = []): string {
+  const entries = children.map(([name, path]) => `  ${JSON.stringify(name)}: ${path}`);
+  return [
+    '---',
+    `title: ${JSON.stringify(title)}`,
+    ...(entries.length > 0 ? ['children:', ...entries] : []),
+    '---',
+    '',
+    '',
+  ].join('\n');
 }
 
 function titleOf(page: string, text: string): string {
@@ -52,11 +65,19 @@ function withSiteLinks(
   pages: ReadonlySet<string>,
   repositoryUrl: string | undefined,
 ): string {
-  const relativeLink = /(?<!!)\[([^[\]]+)\]\((?!https?:|#)([^)#\s]+)(#[^)\s]+)?\)/g;
+  const relativeLink = /(?<!!)\[((?:[^[\]]|\[[^[\]]*\])+)\]\((?!https?:|#)([^)#\s]+)(#[^)\s]+)?\)/g;
   return text.replace(relativeLink, (link, label: string, path: string, anchor: string | undefined) => {
     const target = posix.join(posix.dirname(page), path);
     if (pages.has(target) || target.startsWith('docs/images/')) return link;
     if (repositoryUrl !== undefined) return `[${label}](${repositoryUrl}/blob/HEAD/${target}${anchor ?? ''})`;
     return label.includes(target) ? label : `${label} (\`${target}\`)`;
   });
+}
+
+/** Makes the manual's anchors, which are GitHub's, work in TypeDoc. That leaves code out of a heading's anchor, and shortens a run of hyphens. */
+function withGitHubAnchors(text: string): string {
+  const codeBlockOrHeading = /^ *```[^]*?^ *```|^#+ .*/gm;
+  return text
+    .replace(codeBlockOrHeading, (match) => (match.startsWith('#') ? match.replaceAll('`', '') : match))
+    .replace(/(\]\((?!https?:)[^)#\s]*#[\w-]*?)--+/g, '$1-');
 }
