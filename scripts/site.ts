@@ -28,7 +28,7 @@ try {
     typedoc.validate(project);
     await typedoc.generateOutputs(project);
     // TypeDoc copies a linked page that it does not know, and links to the raw Markdown.
-    for (const path of project.files.getMediaPaths().filter((each) => each.endsWith('.md')))
+    for (const path of [...project.files.getMediaPaths()].filter((each) => each.endsWith('.md')))
       typedoc.logger.error(`${relative(folder, path)} is linked, but is not a page of the site`);
   }
   if (project === undefined || typedoc.logger.hasErrors() || typedoc.logger.hasWarnings())

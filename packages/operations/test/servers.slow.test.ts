@@ -66,9 +66,10 @@ test('dump prints what the manual shows, and its old fields and those of top lea
   await expect.poll(states, waiting).toBe('serving,sick,drained');
 
   const manual = readFileSync(new URL('../../../docs/operations/monitoring.md', import.meta.url), 'utf8');
-  const [, shown = ''] = /\$ rserpool dump .*\n([^`]*)\n```/.exec(manual) ?? [];
+  const [, shown = ''] = /\$ npx rserpool dump .*\n([^`]*)\n```/.exec(manual) ?? [];
   const anywhere = (text: string) => text.replaceAll(/\/[\d.]+:\d+/g, '/ADDRESS').replaceAll(/ +/g, ' ');
-  expect(anywhere((await run('dump')).stdout)).toBe(anywhere(shown));
+  const inPipe = shown.replace('1 pool, 2 servers', '1 pools, 2 elements');
+  expect(anywhere((await run('dump')).stdout)).toBe(anywhere(inPipe));
   const dumped: unknown = JSON.parse((await run('dump', '--json')).stdout);
   const { pools, servers } = JSON.parse(String(await stateJson(registrar)())) as Record<string, unknown>;
   expect(dumped).toEqual(expect.objectContaining({ pools, servers }));

@@ -278,7 +278,7 @@ export class Network {
   adviceOn(unreached: readonly Protocol[]): string {
     if (this.#choice.sctp !== 'sctp-udp' || unreached.every(({ protocol }) => protocol !== 'sctp')) return '';
     if ('bun' in process.versions) return "; Bun has no SCTP: use the transport 'tcp' everywhere";
-    return "; nothing answers over UDP: if a firewall drops it, open the port for UDP, or use the transport 'tcp' everywhere";
+    return "; nothing answers over UDP: if a firewall drops it, open the port for UDP, or use the transport 'tcp' everywhere; if the pool uses TLS, this process needs a credential";
   }
 
   /** @throws RSerPoolError listen-failed */
