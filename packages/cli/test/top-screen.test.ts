@@ -42,7 +42,7 @@ test('long host names keep both ends, and a pool says how many of its servers ar
   const pods = [1, 2, 3, 4].map((number) => server(number, `orders-7d9f8b6c5d-x2k${number}p`));
   expect(poolLines(pods, 80, 8)).toEqual([
     'POOL    SERVER      LOAD   ERRORS  LATENCY  HOST              VERSION  STATE',
-    'orders  2 of 4:      25 %',
+    'orders  4, 2 shown   25 %',
     '        0x00000004   40 %  0 %     31 ms    orders-7…d-x2k4p  1.4      serving',
     '        0x00000003   30 %  0 %     31 ms    orders-7…d-x2k3p  1.4      serving',
     'No room for: load bars, labels, state details, full names, home',
@@ -64,4 +64,20 @@ test('a reason that is too long ends with an ellipsis', () => {
   expect(topScreen(view, { columns: 80, rows: 24 })).toContain(
     `orders       0x00000001  web-1  sick   ${'x'.repeat(40)}…`,
   );
+});
+
+test('long names leave room for the state and the reason, and hosts of one domain stay distinct', () => {
+  const about = { state: 'sick', stateText: 'sick', reason: 'the disk is full' };
+  const unfit = [1, 2].map((number) => ({
+    ...server(number, `ip-10-0-12-10${number}.ec2.internal`, about),
+    pool: 'checkout-orders-production-eu',
+  }));
+  const lines = topScreen(
+    { nowMs: 0, components: [], unfit, notes: [], totals: [] },
+    { columns: 80, rows: 24 },
+  );
+  expect(lines.filter((line) => line.includes('sick'))).toEqual([
+    'checkout…tion-eu  0x00000001  ip-10-0-12-101  sick   the disk is full',
+    'checkout…tion-eu  0x00000002  ip-10-0-12-102  sick   the disk is full',
+  ]);
 });

@@ -30,7 +30,7 @@ export function demoView(state: DemoState, previous: PoolView | undefined): Pool
       kind: kindOf(component.name),
       state: states[component.phase],
       verbs: verbsOf(component),
-      ...doing(component.name, record),
+      ...doing(component.name, state),
       ...(component.phase !== 'works' && { detail: component.phase }),
       ...(hasGuests &&
         kindOf(component.name) === 'element' && { machine: component.machine ?? 'This machine' }),
@@ -57,7 +57,7 @@ function pictureOf(user: string, record: DemoRecord, previous?: PoolView): Pictu
 
 type Doing = Pick<ComponentView, 'detail' | 'load' | 'isMidTile' | 'home' | 'sessions'>;
 
-function doing(name: string, record: DemoRecord): Doing {
+function doing(name: string, { record, components }: DemoState): Doing {
   if (kindOf(name) === 'registrar') return { detail: `home of ${record.elementsOf(idOf(name)).length}` };
   if (kindOf(name) === 'user') {
     const { sessions: elementIds } = record.user(name);
@@ -70,12 +70,14 @@ function doing(name: string, record: DemoRecord): Doing {
   }
   const served = userNames.flatMap((user) => [...record.user(user).sessions.values()]);
   const count = served.filter((elementId) => elementId === idOf(name)).length;
+  // A user that hangs would not move its tiles.
+  const workingUsers = components.filter((each) => kindOf(each.name) === 'user' && each.phase === 'works');
   const homeId = record.homes.get(idOf(name));
   const home = homeId === undefined ? undefined : nameOf(homeId);
   return {
     detail: elementDetail(count, home),
     load: Math.min(count / fullSessions, 1),
-    isMidTile: userNames.some((user) => record.user(user).isMidTileAt(idOf(name))),
+    isMidTile: workingUsers.some((user) => record.user(user.name).isMidTileAt(idOf(name))),
     ...(home !== undefined && { home }),
   };
 }

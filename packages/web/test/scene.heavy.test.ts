@@ -55,6 +55,22 @@ test('killing the busiest server moves a part of a picture, whenever the visitor
   expect(scene.totals.missingPoints).toBe(0);
 });
 
+test("a hung client's tiles do not make their servers the busiest", () => {
+  const scene = new Scene({ seed: 1, timeMs: 1_000, actions: [] });
+  const midTile = (): number => viewOf(scene).components.filter(({ isMidTile }) => isMidTile).length;
+  expect(midTile()).toBeGreaterThan(0);
+  scene.continueWith(['Anna', 'Ben'].map((who) => ({ atMs: 1_000, verb: 'hang', who })));
+  scene.advanceTo(1_100);
+  expect(midTile()).toBe(0);
+});
+
+test('a healthy pool shows session notices, and no errors', () => {
+  const { log } = new Scene({ seed: 1, timeMs: 500, actions: [] });
+  const names = log.messages.map(({ details }) => details().text.split(' ', 1)[0]);
+  expect(names).toContain('session-notice');
+  expect(names).not.toContain('error');
+});
+
 test('a client goes on painting while the other is off, and both do after its start', () => {
   const actions: Action[] = [
     { atMs: 1_000, verb: 'kill', who: 'Anna' },

@@ -1,5 +1,6 @@
 import type { DemoResult } from '@rserpool/demo';
 import { nameOf } from '@rserpool/web/cast';
+import { counted } from '@rserpool/web/events';
 import type { Output } from './output.ts';
 
 export function printDemoResult(result: DemoResult, output: Output): void {
@@ -15,12 +16,12 @@ export function printDemoResult(result: DemoResult, output: Output): void {
   );
   output.line('');
   output.table(
-    ['taken over by', 'from', 'servers', 'after'],
+    ['taken over by', 'from', 'what', 'after'],
     [
       ...result.takeovers.map(({ byId, targetId, elements, afterMs }) => [
         nameOf(byId),
         nameOf(targetId),
-        String(elements),
+        counted(elements, 'server'),
         `${afterMs.toFixed(0)} ms`,
       ]),
       ...result.users.flatMap(({ user, failovers }) =>

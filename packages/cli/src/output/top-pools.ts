@@ -1,9 +1,8 @@
 import type { ComponentView } from '@rserpool/web/view';
 import { tableText } from './output.ts';
+import { shortHostName, shortName } from './short-names.ts';
 
 const barWidth = 10;
-/** Of a pool's or host's name, once names are shortened. */
-const shortNameLength = 16;
 
 const titles = [
   'POOL',
@@ -99,7 +98,7 @@ function poolRows(
     const busiest = elements.toSorted((one, other) => rank(other) - rank(one)).slice(0, servers);
     return [
       {
-        POOL: nameText(pool, omitted),
+        POOL: omitted.includes('full names') ? shortName(pool) : pool,
         SERVER: countText(elements.length, busiest.length, omitted),
         LOAD: loadText(load, omitted),
         SESSIONS: sessionsText(all),
@@ -118,7 +117,7 @@ function serverRow(element: ComponentView, sessions: number, omitted: readonly O
     LATENCY: server?.latency,
     SESSIONS: sessionsText(sessions),
     HOME: home,
-    HOST: nameText(server?.host ?? '', omitted),
+    HOST: omitted.includes('full names') ? shortHostName(server?.host ?? '') : server?.host,
     VERSION: server?.version,
     STATE: stateText(element, omitted),
     LABELS: server?.labels,
@@ -136,7 +135,7 @@ function sessionsOf(components: readonly ComponentView[]): ReadonlyMap<string, n
 
 function countText(all: number, shown: number, omitted: readonly Omission[]): string {
   if (shown === 0 || shown === all) return String(all);
-  return omitted.length === 0 ? `${all}, the busiest:` : `${shown} of ${all}:`;
+  return omitted.length === 0 ? `${all}, the busiest:` : `${all}, ${shown} shown`;
 }
 
 function stateText({ detail, server }: ComponentView, omitted: readonly Omission[]): string {
@@ -145,13 +144,6 @@ function stateText({ detail, server }: ComponentView, omitted: readonly Omission
     return server.state === 'serving' ? (server.trouble ?? 'serving') : server.stateText;
   if (server.state !== 'serving') return detail;
   return `serving, ${server.trouble ? `${server.trouble}, ` : ''}${detail}`;
-}
-
-/** Keeps both ends: the hosts of a pool differ at the start (`web-1.example.org`) or at the end (`orders-7d9f8b6c5d-x2k1p`). */
-function nameText(name: string, omitted: readonly Omission[]): string {
-  if (name.length <= shortNameLength || !omitted.includes('full names')) return name;
-  const half = shortNameLength / 2;
-  return `${name.slice(0, half)}…${name.slice(1 - half)}`;
 }
 
 function sessionsText(count: number): string {

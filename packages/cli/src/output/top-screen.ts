@@ -1,5 +1,6 @@
 import type { ComponentView, PoolView } from '@rserpool/web/view';
 import { tableText } from './output.ts';
+import { shortHostName, shortName } from './short-names.ts';
 import { poolTable } from './top-pools.ts';
 
 const shownEvents = 6;
@@ -21,7 +22,7 @@ export function topScreen(view: PoolView, { columns, rows }: ScreenSize): readon
       ['REGISTRAR', 'STATE'],
       registrars.map(({ title, detail }) => [title, detail]),
     ),
-    ...idleLines(view, Math.ceil(rows / 4)),
+    ...idleLines(view, Math.ceil(rows / 4), columns),
   ];
   const foot = events.map(({ atMs, who, title = who, text }) => [agoText(view.nowMs - atMs), title, text]);
   const last = foot.length === 0 ? [] : ['', ...tableLines(['EVENT', '', ''], foot)];
@@ -45,7 +46,7 @@ function totalLines(totals: PoolView['totals'], columns: number): readonly strin
 }
 
 /** The servers that are not serving have their own table, since their reasons need the width. Those that nobody has drained come first. */
-function idleLines({ components, unfit = [] }: PoolView, most: number): readonly string[] {
+function idleLines({ components, unfit = [] }: PoolView, most: number, columns: number): readonly string[] {
   const isDrained = ({ server }: ComponentView): number => Number(server?.state === 'drained');
   const all = [...unfit, ...components].sort((one, other) => isDrained(one) - isDrained(other));
   const rows = all.flatMap(({ pool = '', title, server }) =>
@@ -57,7 +58,16 @@ function idleLines({ components, unfit = [] }: PoolView, most: number): readonly
   const shown = rows.length > most ? rows.slice(0, most - 1) : rows;
   const more =
     rows.length > most ? [`and ${rows.length - shown.length} more, which 'rserpool dump' lists`] : [];
-  return ['', ...tableLines(['NOT SERVING', 'SERVER', 'HOST', 'STATE', 'REASON'], shown), ...more];
+  const head = ['NOT SERVING', 'SERVER', 'HOST', 'STATE', 'REASON'];
+  const whole = tableLines(head, shown);
+  if (whole.every(({ length }) => length <= columns)) return ['', ...whole, ...more];
+  const shortened = shown.map(([pool = '', title = '', host = '', ...rest]) => [
+    shortName(pool),
+    title,
+    shortHostName(host),
+    ...rest,
+  ]);
+  return ['', ...tableLines(head, shortened), ...more];
 }
 
 function agoText(ms: number): string {

@@ -12,7 +12,7 @@ const fullSessions = 6;
 export function viewOf(scene: Scene): PoolView {
   const { parts, pictures, missingPoints, moved, longestPauseMs } = scene.totals;
   const midTileIds = userNames
-    .filter((name) => scene.process(name) !== undefined)
+    .filter((name) => scene.process(name)?.node.suspended === false) // a user that hangs would not move its tiles
     .flatMap((name) => scene.pictures.get(name)?.tiles ?? [])
     .filter(({ share, elementId, painterId }) => isMidTile(share) && elementId === painterId)
     .map(({ painterId }) => painterId);

@@ -9,6 +9,7 @@ import {
   fractalPpid,
   idText,
   messageText,
+  noticeOfCause,
 } from '@rserpool/wire';
 import type { AsapMessage, EnrpMessage, FractalMessage, MessageTransport } from '@rserpool/wire';
 import type { PoolWorld, ProcessChange, ProcessEvent, WorldObserver, WorldProcess } from '@rserpool/world';
@@ -119,7 +120,7 @@ export class WorldLog extends EventLog implements WorldObserver {
         (field === 'elementId' ? this.elementName(id) : this.registrarName(id)) ?? idText(id),
       addressText: (address) => this.#world.nameOf(address),
     });
-    return `${message.type} ${text}`;
+    return `${isSessionNotice(message) ? 'session-notice' : message.type} ${text}`;
   }
 
   #sessionText({ payloadProtocolId, data }: Message): string {
@@ -127,6 +128,11 @@ export class WorldLog extends EventLog implements WorldObserver {
     const decoded = payloadProtocolId === fractalPpid ? decodeFractal(data) : decodeAsap(data);
     return decoded.ok ? this.#textOf(decoded.message) : decoded.error.text;
   }
+}
+
+/** Our session notices travel as causes of an ASAP_ERROR, but report no error. */
+function isSessionNotice(message: AsapMessage | EnrpMessage | FractalMessage): boolean {
+  return message.type === 'error' && message.causes.some((cause) => noticeOfCause(cause) !== undefined);
 }
 
 const verbs: Readonly<Record<ProcessChange, Verb>> = {
