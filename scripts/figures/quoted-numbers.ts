@@ -36,7 +36,7 @@ export const quotedNumbers: Readonly<Record<string, Readonly<Record<string, Quot
   },
   'request-size': {
     'For requests of 0.1 s': ({ speed }) =>
-      quote`Speed ${speed(300, 1, 0.1)} with LU-DPF, ${speed(300, 0, 0.1)} with LU. The condition allows 43 to 53, and less than 1`,
+      quote`Speed ${speed(300, 1, 0.1)} with LU-DPF, ${speed(300, 0, 0.1)} with LU`,
     'Without the penalty': ({ speed }) =>
       quote`LU at 75 and 300 ms: speed ${speed(75, 0, 0.5)} and ${speed(300, 0, 0.5)} for requests of 0.5 s, ${speed(75, 0, 5)} and ${speed(300, 0, 5)} for 5 s`,
     'With the penalty': ({ speed }) =>

@@ -4,6 +4,7 @@ import { verdictOf } from '../../packages/simulator/src/experiment-result.ts';
 import type { JudgedStatement } from '../../packages/simulator/src/experiment-result.ts';
 import { numbersOf } from '../../packages/simulator/src/margins.ts';
 import { Readings } from '../../packages/simulator/src/readings.ts';
+import { criteria } from './criteria.ts';
 import { type QuoteOf, quotedNumbers } from './quoted-numbers.ts';
 
 /** The page in Markdown, not yet formatted. Figures without statements are left out. */
@@ -42,11 +43,13 @@ function overview(results: readonly ExperimentResult[]): string {
 const method = `## How to read the tables
 
 - The statements are in our words. They say **element** for a server, **user** for a client, and **uptime** for a server's mean time between failures (MTBF).
+  **LU** is the policy least used. **LU-DPF** adds a distance penalty factor (DPF): a penalty of 1 counts each millisecond of distance as 0.001 % of load.
 - **Speed** is the handling speed: 50 means that requests took twice as long as on an idle server. **Utilization** is the share of the pool's capacity in use.
-  **Work done** is a share of the work that clients asked for, so more than 100 means that lost work was repeated. **Goodput** is the share of the work done that was not
+  **Work done** is a share of the work that clients asked for, so more than 100 means that lost work was repeated. It is the utilization without the
+  chance variation of the load, so it decides most statements about utilization. **Goodput** is the share of the work done that was not
   lost. All four are percentages, and each number has its 95 % confidence interval.
-- The numbers in a row are examples. The verdict rests on all **conditions** of the statement, such as one for each pair of neighbouring points of a curve.
-  [The experiments' source](../../packages/simulator/src/experiments) defines them, including our tolerances for words such as "hardly".
+- The papers give no tolerances for words such as "hardly", so each row states **our test**. A curve **rises** if it ends higher than it begins, and no step goes back by 1 point
+  or more; **falls** is the reverse. A test consists of **conditions**, such as one for each step of each curve. The numbers in a row are examples of them.
 - A statement is **true** if every condition holds by more than its confidence interval. It is **false** if one fails by more than its interval, which is
   widened when there are many conditions. Otherwise it is **undecided**, and the row gives the margin of its least certain condition; a positive margin favours the paper.
 - All points of a figure use the same seeds, so comparisons are paired. A figure with an undecided statement was raised to the papers' 24 runs. That second look makes
@@ -58,8 +61,8 @@ function figureSection(result: ExperimentResult): string {
   const { name, title, figure, about } = result.experiment;
   const readings = new Readings(result.points);
   const rows = result.statements.map((statement) => [
-    statement.text,
-    numbersCell(quoteFor(name, statement.text), readings),
+    `${statement.text}<br>_Our test: ${entryFor(criteria, name, statement.text)}._`,
+    numbersCell(entryFor(quotedNumbers, name, statement.text), readings),
     verdictCell(statement, readings),
   ]);
   return [
@@ -76,13 +79,16 @@ function runsOf({ points }: ExperimentResult): string {
   return fewest === most ? String(most) : `${fewest} to ${most}`;
 }
 
-function quoteFor(figure: string, statement: string): QuoteOf {
-  const matches = Object.entries(quotedNumbers[figure] ?? {}).filter(([start]) =>
-    statement.startsWith(start),
-  );
+/** @param entries for each figure, by the first words of each statement */
+function entryFor<Entry>(
+  entries: Readonly<Record<string, Readonly<Record<string, Entry>>>>,
+  figure: string,
+  statement: string,
+): Entry {
+  const matches = Object.entries(entries[figure] ?? {}).filter(([start]) => statement.startsWith(start));
   const [match] = matches;
   if (match === undefined || matches.length > 1)
-    throw new Error(`quoted-numbers.ts needs exactly one entry of ${figure} for '${statement}'`);
+    throw new Error(`criteria.ts and quoted-numbers.ts each need one entry of ${figure} for '${statement}'`);
   return match[1];
 }
 
