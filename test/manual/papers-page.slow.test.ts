@@ -1,4 +1,4 @@
-// Runs the commands of docs/rserpool/papers.md and docs/rserpool/table-1.md, and compares their output with the pages' tables.
+// Runs the commands of docs/rserpool/papers.md, and compares their output with the page's tables.
 import { expect, test } from 'vitest';
 import { columnsOf, commandsOf, expectLastLine, readPage, runCommandOf, sectionOf } from './papers-page.ts';
 
@@ -11,17 +11,23 @@ function printedMeans(stdout: string, heading: string): string[] {
   return rows.map((row) => row[index]?.replace(/ ±.*/, '') ?? '');
 }
 
+/** A column of Table 1, whose cells are `LU / LU-DPF (gain)`: first the times of LU, then those of LU-DPF. */
+function table1Times(heading: string): string[] {
+  const [cells = []] = columnsOf(sectionOf('KiVS'), heading);
+  return [0, 2].flatMap((word) => cells.map((cell) => cell.split(' ')[word] ?? ''));
+}
+
 test('each paper has one picture and one command, and the page has no other command', () => {
-  const sections = ['KiVS', 'ICDS', 'IJAIT', 'GLOBECOM', 'ATNAC'].map(sectionOf);
+  const sections = ['GLOBECOM', 'ICDS', 'IJAIT', 'KiVS', 'ATNAC'].map(sectionOf);
   for (const section of sections) expect(section.match(/^!\[/gm)).toHaveLength(1);
-  expect(commandsOf(readPage('papers'))).toEqual(sections.map((section) => commandsOf(section)[0]));
+  expect(commandsOf(readPage('rserpool/papers'))).toEqual(sections.map((section) => commandsOf(section)[0]));
 });
 
 test("KiVS: the command prints the page's Table 1", async () => {
   const section = sectionOf('KiVS');
   const stdout = await runCommandOf(section);
-  expect(printedMeans(stdout, 'handling time')).toEqual(columnsOf(section, 'Ours').flat());
-  expect(printedMeans(stdout, 'paper')).toEqual(columnsOf(section, 'Paper').flat());
+  expect(printedMeans(stdout, 'handling time')).toEqual(table1Times('Simulated'));
+  expect(printedMeans(stdout, 'paper')).toEqual(table1Times('Paper'));
 });
 
 test("ICDS: the command prints the page's goodputs", async () => {
@@ -46,10 +52,10 @@ test("IJAIT: the command prints the page's utilizations and speeds", async () =>
 
 test('GLOBECOM: the demo ends as the page says', () => expectLastLine('GLOBECOM'));
 
-test('the command of docs/rserpool/table-1.md agrees with its column Simulated', async () => {
-  const page = readPage('table-1');
-  const printed = printedMeans(await runCommandOf(page), 'handling time');
-  const shown = columnsOf(page, 'Simulated')[0]?.[0]?.split('/') ?? [];
+test('the short simulation of the reference agrees with the column Simulated as shipped', async () => {
+  const [, example = ''] = readPage('reference/simulator').split('this shorter simulation');
+  const printed = printedMeans(await runCommandOf(example), 'handling time');
+  const shown = table1Times('Simulated as shipped').filter((_, row) => row % 5 === 0);
   expect(printed).toHaveLength(2);
   for (const [index, seconds] of printed.entries())
     expect(Math.abs(Number(seconds) / Number(shown[index]) - 1)).toBeLessThan(0.02);

@@ -9,11 +9,10 @@ import { expect, onTestFinished } from 'vitest';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-export const readPage = (name: string): string =>
-  readFileSync(join(root, `docs/rserpool/${name}.md`), 'utf8');
+export const readPage = (name: string): string => readFileSync(join(root, `docs/${name}.md`), 'utf8');
 
 export function sectionOf(paper: string): string {
-  const sections = readPage('papers').split(/^## /m);
+  const sections = readPage('rserpool/papers').split(/^## /m);
   return sections.find((section) => section.startsWith(paper)) ?? '';
 }
 
