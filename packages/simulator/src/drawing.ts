@@ -29,6 +29,9 @@ const shapes = [
   'triangle-left',
 ];
 
+/** Vega-Lite merges two legends that have the same labels, so those of the dashes end with an invisible space. */
+const dashSuffix = ' ';
+
 function dashOf(index: number): number[] {
   if (index === 0) return [1, 0];
   return index === 2
@@ -161,7 +164,7 @@ function rowOf(experiment: Experiment, point: PointResult, { measure, published 
   const isDoubtful = doubtOf(point) !== undefined;
   return {
     first,
-    second,
+    second: second === undefined ? undefined : second + dashSuffix,
     x,
     mean,
     low: mean - margin,
@@ -227,11 +230,14 @@ function drawCurves(
   const scale = { domain: hasOwnAxis ? domain : [bottom, 1.1 * top], nice: !hasOwnAxis };
   const y = (field: string) =>
     ({ field, type: 'quantitative', title: measures[measure].title, scale }) as const;
-  const ofCurve = <Range>(parameter: Parameter, field: string, ranges: Range[]) => ({
+  const ofCurve = <Range>(parameter: Parameter, field: string, ranges: Range[], suffix = '') => ({
     field,
     type: 'nominal' as const,
     title: parameter.title,
-    scale: { domain: parameter.levels.map(({ value, label }) => label ?? String(value)), range: ranges },
+    scale: {
+      domain: parameter.levels.map(({ value, label }) => (label ?? String(value)) + suffix),
+      range: ranges,
+    },
   });
   const color = ofCurve(marker, 'first', colours);
   const shape = ofCurve(marker, 'first', shapes);
@@ -241,6 +247,7 @@ function drawCurves(
       dash,
       'second',
       dash.levels.map((_, index) => dashOf(index)),
+      dashSuffix,
     );
   const strokeDash = dashes && { strokeDash: { ...dashes, legend: { symbolSize: 900 } } };
   const withInterval = [{ filter: 'datum.low < datum.high' }];

@@ -171,6 +171,12 @@ test('plots and reports say LU and LU-DPF, while tables and JSON keep the values
   expect(summaryOf(result).points[0]?.at).toEqual({ penalty: 0, phase: 'normal' });
 });
 
+test('colours and dashes have a legend each, even with the same labels', async () => {
+  const svg = await drawFigure(resultFrom(figure('short-and-long'), () => [{}]));
+  const titles = [...svg.matchAll(/role-legend-title[^>]*><text[^>]*>([^<]*)</g)].map(([, title]) => title);
+  expect(titles).toEqual(['endpoint keep-alive interval (s)', 'session keep-alive interval (s)']);
+});
+
 /** Where the marks of a kind are, in pixels of a panel of 360 × 300. */
 function placesIn(svg: string, kind: 'rule' | 'symbol') {
   const [, marks = ''] = new RegExp(`mark-${kind} role-mark[^>]*>(.*?)</g>`).exec(svg) ?? [];

@@ -16,7 +16,7 @@ export const dynamicPools: Experiment = {
   about:
     'Every element shuts down after a while, hands its sessions over, and comes back at once as a new one. A request takes 10 s on an idle element, which is the unit of the uptime.',
   scenario: {},
-  x: vary('uptime', 'server MTBF (in request processing times)', uptimes, (requests) => ({
+  x: vary('uptime', 'server MTBF / request duration', uptimes, (requests) => ({
     meanUptimeMs: requests * 10_000,
   })),
   curves: [policy, vary('lanDelayMs', 'network delay (ms)', delaysMs, (lanDelayMs) => ({ lanDelayMs }))],

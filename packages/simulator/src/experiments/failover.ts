@@ -133,7 +133,7 @@ export const cookiesPerRequest: Experiment = {
     calculationsPerCookie: 2 * (meanUptimeMs / 1_000) * 1e6 * (1 - goodput / 100),
   })),
   curves: [
-    vary('uptime', 'server MTBF (in request processing times)', uptimes, (requests) => ({
+    vary('uptime', 'server MTBF / request duration', uptimes, (requests) => ({
       meanUptimeMs: requests * 10_000,
     })),
   ],
@@ -183,7 +183,7 @@ export const failoverMechanisms: Experiment = {
   about:
     'The paper concludes this from figures 12 and 13. We compare both mechanisms in one setting, where requests ask for 25 % of the capacity.',
   scenario: { ...vanishing, targetUtilization: 0.25 },
-  x: vary('uptime', 'server MTBF (in request processing times)', failoverUptimes, (requests) => ({
+  x: vary('uptime', 'server MTBF / request duration', failoverUptimes, (requests) => ({
     meanUptimeMs: requests * 10_000,
   })),
   curves: [
