@@ -10,13 +10,25 @@ import { verdictsPage } from './figures/verdicts-page.ts';
 const images = 'docs/images/figures';
 const page = 'docs/reference/verdicts.md';
 const defaultFolder = 'dist/figures';
-const runsInThePapers = 24;
+/** The figures that have an undecided statement with their default number of runs. The papers have 24; the first two figures are too costly for that. */
+const raisedRuns = {
+  'element-monitoring': 6,
+  'failure-reports': 6,
+  disaster: 24,
+  'clean-shutdowns': 24,
+  'session-monitoring': 24,
+  'short-and-long': 24,
+  'abort-and-restart': 24,
+  'state-cookies': 24,
+  'failover-mechanisms': 24,
+};
 const help = `Redraws the pictures in ${images}, and rewrites the table of verdicts, ${page}.
 
   npm run figures                       first runs the campaign, into ${defaultFolder}. That takes hours, and resumes after Ctrl+C
   npm run figures -- --from DIRECTORY   uses the tables that 'rserpool sim run --output DIRECTORY' has written
 
-The campaign runs every figure, and then raises those with an undecided statement to the papers' ${runsInThePapers} runs.
+The campaign runs every figure, and then adds runs to those that this script lists.
+'npm run simulator-agreement' compares the same tables with the papers' simulator.
 `;
 
 const inRepository = (path: string): string => fileURLToPath(new URL(`../${path}`, import.meta.url));
@@ -37,10 +49,7 @@ function runCampaign(folder: string): void {
       { stdio: 'inherit' },
     );
   simulate();
-  const undecided = readResults(folder)
-    .filter(({ statements }) => statements.some(({ verdict }) => verdict === 'undecided'))
-    .map(({ experiment }) => experiment.name);
-  if (undecided.length > 0) simulate(...undecided, '--repetitions', String(runsInThePapers));
+  for (const [name, runs] of Object.entries(raisedRuns)) simulate(name, '--repetitions', String(runs));
 }
 
 const { from } = readOptions(help, { from: { type: 'string' } });

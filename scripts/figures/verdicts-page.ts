@@ -43,6 +43,7 @@ function overview(results: readonly ExperimentResult[]): string {
 const method = `## How to read the tables
 
 - The statements are in our words. They say **element** for a server, **user** for a client, and **uptime** for a server's mean time between failures (MTBF).
+  An MTBF without a unit is a multiple of a request's duration on an idle server.
   **LU** is the policy least used. **LU-DPF** adds a distance penalty factor (DPF): a penalty of 1 counts each millisecond of distance as 0.001 % of load.
 - **Speed** is the handling speed: 50 means that requests took twice as long as on an idle server. **Utilization** is the share of the pool's capacity in use.
   **Work done** is a share of the work that clients asked for, so more than 100 means that lost work was repeated. It is the utilization without the
@@ -52,7 +53,7 @@ const method = `## How to read the tables
   or more; **falls** is the reverse. A test consists of **conditions**, such as one for each step of each curve. The numbers in a row are examples of them.
 - A statement is **true** if every condition holds by more than its confidence interval. It is **false** if one fails by more than its interval, which is
   widened when there are many conditions. Otherwise it is **undecided**, and the row gives the margin of its least certain condition; a positive margin favours the paper.
-- All points of a figure use the same seeds, so comparisons are paired. A figure with an undecided statement was raised to the papers' 24 runs. That second look makes
+- All points of a figure use the same seeds, so comparisons are paired. Each figure first had 3 to 22 runs. Where that left a statement undecided, we added runs, up to the papers' 24. That second look makes
   a wrong verdict slightly more likely than the intervals suggest.
 
 To repeat one figure, give its name and its number of runs, as in \`rserpool sim run disaster --repetitions 24\`. The results are the same on every host.`;
