@@ -184,7 +184,10 @@ test('with processingTimeoutMs a pipeline finishes before the signal is aborted'
 test.each([1, 100_000])(
   "the manual's pipeline stores all with processingTimeoutMs %i",
   async (processingTimeoutMs) => {
-    const page = readFileSync(new URL('../../../docs/reference/message-sessions.md', import.meta.url), 'utf8');
+    const page = readFileSync(
+      new URL('../../../docs/reference/message-sessions.md', import.meta.url),
+      'utf8',
+    );
     const [, code] = /```ts\n(const sink .*?)```/s.exec(page) ?? [];
     type Snippet = (scope: object) => Promise<void>;
     const receive = runInThisContext(`async ({ served, store, pipeline, Writable }) => {${code}}`) as Snippet;
