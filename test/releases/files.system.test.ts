@@ -92,7 +92,7 @@ onLinux('the command', () => {
     const table = read('planetlab.tsv');
     const report = ['sim', 'report', 'planetlab', '--output', folder];
     expect(await new CliProcess(report).end()).toMatchObject({ code: 0, stderr: '' });
-    expect(read('report.html')).toMatch(/Changed here: measuredMs=120000.*<tr><th>0<td>1\.55 /s);
+    expect(read('report.html')).toMatch(/Changed here: measuredMs=120000.*<tr><th>LU<td>1\.55 /s);
     expect(read('planetlab.tsv')).toBe(table);
     await new CliProcess([...report, '--quick', '--set', 'measuredMs=30000']).end();
     expect(read('planetlab.tsv.old')).toBe(table);
