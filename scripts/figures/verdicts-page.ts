@@ -59,7 +59,7 @@ const method = `## How to read the tables
 To repeat one figure, give its name and its number of runs, as in \`rserpool sim run disaster --repetitions 24\`. The results are the same on every host.`;
 
 function figureSection(result: ExperimentResult): string {
-  const { name, title, figure, about } = result.experiment;
+  const { name, title, plotTitle = title, figure, about } = result.experiment;
   const readings = new Readings(result.points);
   const rows = result.statements.map((statement) => [
     `${statement.text}<br>_Our test: ${entryFor(criteria, name, statement.text)}._`,
@@ -69,7 +69,7 @@ function figureSection(result: ExperimentResult): string {
   return [
     `## ${name}`,
     `**${figure}.** ${about} Each point has ${runsOf(result)} runs.`,
-    `![${title}](../images/figures/${name}.svg)`,
+    `![${plotTitle}](../images/figures/${name}.svg)`,
     table(['Statement', 'Our numbers', 'Verdict'], rows),
   ].join('\n\n');
 }

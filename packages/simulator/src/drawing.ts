@@ -3,7 +3,7 @@ import { labelsOf } from './experiment.ts';
 import type { Experiment, Panel, Parameter } from './experiment.ts';
 import { doubtOf } from './experiment-result.ts';
 import type { ExperimentResult } from './experiment-result.ts';
-import { measures } from './measures.ts';
+import { type Measure, measures } from './measures.ts';
 import { estimateOf } from './readings.ts';
 import type { PointResult } from './readings.ts';
 
@@ -41,7 +41,7 @@ function dashOf(index: number): number[] {
 
 /** The figure as SVG: a panel for each measure, with the paper's axes and 95 % confidence intervals. */
 export function drawFigure({ experiment, points }: ExperimentResult): Promise<string> {
-  const { title, panels, facets = [] } = experiment;
+  const { title, plotTitle = title, panels, facets = [] } = experiment;
   const groups = new Map<string, PointResult[]>();
   for (const point of points) {
     const labels = labelsOf(experiment, point.place);
@@ -54,7 +54,7 @@ export function drawFigure({ experiment, points }: ExperimentResult): Promise<st
     panels.map((panel) => ({ panel, name, rows: some.map((point) => rowOf(experiment, point, panel)) })),
   );
   return drawSvg({
-    title: { text: title, subtitle: notesOf(experiment, points), anchor: 'start', offset: 12 },
+    title: { text: plotTitle, subtitle: notesOf(experiment, points), anchor: 'start', offset: 12 },
     background: 'white',
     columns,
     concat: concat.map(({ panel, name, rows }, index) => {
@@ -117,6 +117,11 @@ export async function drawSvg(spec: TopLevelSpec): Promise<string> {
   }
 }
 
+function axisTitleOf(measure: Measure): string {
+  const { title, axisTitle = title } = measures[measure];
+  return axisTitle;
+}
+
 function isHeatMap({ curves }: Experiment): boolean {
   return curves[0].levels.length > colours.length;
 }
@@ -140,7 +145,7 @@ function notesOf(experiment: Experiment, all: readonly PointResult[]): string[] 
   const notes = [
     most === 1 ? 'Single runs' : `Means of ${fewest === most ? most : `${fewest} to ${most}`} runs`,
   ];
-  if (isMap) notes.push(panels.map(({ measure }) => measures[measure].title).join(' | '));
+  if (isMap) notes.push(panels.map(({ measure }) => axisTitleOf(measure)).join(' | '));
   else if (most > 1) notes.push('bars: 95 % intervals');
   if (doubts.length > 0) notes.push(`${isMap ? 'in brackets' : 'hollow markers'}: ${doubts.join(', or ')}`);
   if (panels.some(({ published }) => published !== undefined)) notes.push("dotted: the paper's numbers");
@@ -228,8 +233,7 @@ function drawCurves(
   const hasOwnAxis = range[0] < range[1];
   const [bottom = 0, top = 0] = domain;
   const scale = { domain: hasOwnAxis ? domain : [bottom, 1.1 * top], nice: !hasOwnAxis };
-  const y = (field: string) =>
-    ({ field, type: 'quantitative', title: measures[measure].title, scale }) as const;
+  const y = (field: string) => ({ field, type: 'quantitative', title: axisTitleOf(measure), scale }) as const;
   const ofCurve = <Range>(parameter: Parameter, field: string, ranges: Range[], suffix = '') => ({
     field,
     type: 'nominal' as const,

@@ -7,6 +7,8 @@ export interface Experiment {
   /** Where it was published. */
   readonly figure: string;
   readonly title: string;
+  /** The heading of its plot. Default: `title`, which the command also prints. */
+  readonly plotTitle?: string;
   /** The setting, for readers who don't know the paper. */
   readonly about: string;
   /** What all runs have in common, beside the defaults. */

@@ -3,8 +3,10 @@ import type { Scenario } from './scenario.ts';
 import type { Results } from './statistics.ts';
 
 interface MeasureDefinition {
-  /** With its unit, for axes. */
+  /** With its unit, for column headings. */
   readonly title: string;
+  /** For plots. Default: `title`. */
+  readonly axisTitle?: string;
   readonly of: (run: Results, scenario: Partial<Scenario>) => number;
   /** The standard deviation to assume where a single run tells none. Default: that of a mean of exponential requests. */
   readonly noise?: (value: number, requests: number) => number;
@@ -17,7 +19,8 @@ const noiseOfLostWork = (percent: number, requests: number): number =>
 const definitions = {
   utilization: { title: 'utilization (%)', of: ({ utilization }) => 100 * utilization },
   speed: {
-    title: 'handling speed (% of server capacity)',
+    title: "handling speed (% of an element's)",
+    axisTitle: 'handling speed (% of server capacity)',
     of: ({ handlingSpeed }) => 100 * handlingSpeed,
     // In RSPSIM's results, low speeds vary almost as much as high ones, until they are near 0.
     noise: (percent, requests) => Math.min(8 * percent, Math.max(percent, 50)) / Math.sqrt(requests),

@@ -12,7 +12,8 @@ const delaysMs = [0, 10, 50];
 export const dynamicPools: Experiment = {
   name: 'dynamic-pools',
   figure: 'IJAIT 2009, figure 7; ICDS 2008, figure 4',
-  title: 'Dynamic pools',
+  title: 'Elements that come and go',
+  plotTitle: 'Dynamic pools',
   about:
     'Every element shuts down after a while, hands its sessions over, and comes back at once as a new one. A request takes 10 s on an idle element, which is the unit of the uptime.',
   scenario: {},
@@ -77,7 +78,8 @@ function isUtilizationAlike({ workDone }: Reading, places: readonly Place[]): Ma
 export const cleanShutdowns: Experiment = {
   name: 'clean-shutdowns',
   figure: 'IJAIT 2009, figure 8; ICDS 2008, figure 5',
-  title: 'Clean shutdowns and crashes',
+  title: 'Elements that vanish, and elements that leave gracefully',
+  plotTitle: 'Clean shutdowns and crashes',
   about:
     'Elements run for 50 s on average. Some hand their sessions over when they leave. The others vanish: their users notice that by keep-alives, and lose the work since the last state cookie.',
   scenario: vanishing,
@@ -152,7 +154,8 @@ const sessionIntervalsS = [1, 2, 3.5, 5, 7.5, 10, 15, 22.5, 30, 45, 60, 80, 100]
 export const sessionMonitoring: Experiment = {
   name: 'session-monitoring',
   figure: 'IJAIT 2009, figure 9; ICDS 2008, figure 6',
-  title: 'Session monitoring: keep-alives from clients to servers',
+  title: 'How often users ask whether their element lives',
+  plotTitle: 'Session monitoring: keep-alives from clients to servers',
   about:
     'All elements vanish, after 50 s on average. Requests ask for 40 % of the capacity. The dashes tell how often the registrar asks whether elements live.',
   scenario: { ...vanishing, targetUtilization: 0.4 },
@@ -212,7 +215,8 @@ function slowsDown({ speed }: Reading, curves: readonly Place[]): Margins {
 export const elementMonitoring: Experiment = {
   name: 'element-monitoring',
   figure: 'IJAIT 2009, figure 10; ICDS 2008, figure 7',
-  title: 'Server health monitoring: endpoint keep-alives from registrars',
+  title: 'How often registrars ask whether elements live',
+  plotTitle: 'Server health monitoring: endpoint keep-alives from registrars',
   about:
     'Requests take only a second on an idle element, and ask for 25 % of the capacity. Until the registrar notices that an element has vanished, it sends users there. It ignores their reports.',
   scenario: { ...shortRequests, reportsUntilRemoval: Infinity },
@@ -265,7 +269,8 @@ const reportIntervalsS = [1, 5, 30];
 export const failureReports: Experiment = {
   name: 'failure-reports',
   figure: 'IJAIT 2009, figure 11; ICDS 2008, figure 8',
-  title: 'Failure reports from clients',
+  title: 'How many reports of users remove an element',
+  plotTitle: 'Failure reports from clients',
   about:
     'The same short requests, and elements that run for 5 s on average. The registrar removes an element when enough users have reported that it does not answer.',
   scenario: { ...shortRequests, meanUptimeMs: 5_000 },
@@ -311,7 +316,8 @@ const rarely = 'each 30 s';
 export const shortAndLong: Experiment = {
   name: 'short-and-long',
   figure: 'IJAIT 2009, conclusions',
-  title: 'Session and endpoint keep-alives by request size',
+  title: 'Who should watch elements, for short and for long requests',
+  plotTitle: 'Session and endpoint keep-alives by request size',
   about:
     'The paper concludes this from figures 9 and 10. We vary the size of requests in one setting: elements live for five times as long as a request takes, and requests ask for 25 % of the capacity.',
   scenario: { ...vanishing, targetUtilization: 0.25, reportsUntilRemoval: Infinity },

@@ -34,7 +34,8 @@ function isAllWorkDone({ workDone }: Reading, curves: readonly Place[], delays: 
 export const wanDelay: Experiment = {
   name: 'wan-delay',
   figure: 'KiVS 2007, figure 4 (left)',
-  title: 'LU and LU-DPF by WAN delay',
+  title: 'Distance between the LANs',
+  plotTitle: 'LU and LU-DPF by WAN delay',
   about:
     'Three LANs in a chain have ten elements each. Requests take a second on an idle element. A distance penalty makes registrars prefer near elements.',
   scenario: { ...threeLans, measuredMs },
@@ -88,7 +89,8 @@ const sizeDelaysMs = [75, 150, 300];
 export const requestSize: Experiment = {
   name: 'request-size',
   figure: 'KiVS 2007, figure 4 (right)',
-  title: 'LU and LU-DPF by request size',
+  title: 'Size of requests',
+  plotTitle: 'LU and LU-DPF by request size',
   about:
     'The same three LANs with three users for each element. Short requests suffer most from a distant element.',
   scenario: { ...threeLans, users: [30, 30, 30] },
@@ -144,7 +146,8 @@ const shares = [100, 75, 50, 25] as const;
 export const disaster: Experiment = {
   name: 'disaster',
   figure: 'KiVS 2007, figure 5',
-  title: 'Choosing the distance penalty factor for a disaster in one LAN',
+  title: 'Elements of one LAN have moved to the others',
+  plotTitle: 'Choosing the distance penalty factor for a disaster in one LAN',
   about:
     'A disaster leaves only a share of the twelve elements of one LAN. The other two LANs, 150 ms away from their neighbours, get as many new ones. How strong should the penalty for distant elements be?',
   scenario: { ...threeLans, users: [36, 36, 36], wanDelayMs: 150, measuredMs },
@@ -215,7 +218,8 @@ function savedPercent({ handlingTime }: Reading, phase: Phase): number {
 export const planetLab: Experiment = {
   name: 'planetlab',
   figure: 'KiVS 2007, table 1',
-  title: 'LU and LU-DPF during a failure in Asia',
+  title: 'A failure on another continent',
+  plotTitle: 'LU and LU-DPF during a failure in Asia',
   about:
     'The paper measured this in the Internet, with five elements and fifteen users in Europe, America and Asia each: two Asian elements fail, one more starts in Europe and one in America, the Asian ones come back, and the spares stop. We simulate it with 112 ms from continent to continent.',
   scenario: {

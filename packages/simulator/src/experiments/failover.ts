@@ -11,7 +11,8 @@ const uptimesS = [20, 50, 1_000];
 export const abortAndRestart: Experiment = {
   name: 'abort-and-restart',
   figure: 'IJAIT 2009, figure 12',
-  title: 'Failover by abort and restart',
+  title: 'Requests that begin anew after a failure',
+  plotTitle: 'Failover by abort and restart',
   about:
     'There are no state cookies: when an element vanishes, all work for its requests is lost. Requests ask for 25 % of the capacity.',
   scenario: { ...vanishing, targetUtilization: 0.25, calculationsPerCookie: Infinity },
@@ -73,7 +74,8 @@ const cookieUptimesS = [20, 50, 100];
 export const stateCookies: Experiment = {
   name: 'state-cookies',
   figure: 'IJAIT 2009, figure 13; ICDS 2008, figure 9',
-  title: 'Failover with state cookies',
+  title: 'How often elements save the state of sessions at their users',
+  plotTitle: 'Failover with state cookies',
   about:
     'With state cookies, only the work since the last one is lost. Requests take 10 s on an idle element, and ask for 60 % of the capacity.',
   scenario: vanishing,
@@ -125,7 +127,8 @@ const uptimes = [1, 5, 10, 50];
 export const cookiesPerRequest: Experiment = {
   name: 'cookies-per-request',
   figure: 'IJAIT 2009, figure 14; ICDS 2008, figure 10',
-  title: 'State cookies per request for a given goodput',
+  title: 'How many state cookies a request needs',
+  plotTitle: 'State cookies per request for a given goodput',
   about:
     'The paper has a formula for how many cookies it takes to lose no more than a given share of the work: a failure costs half of the work between two cookies. We draw the formula (left), and measure what it promises (right).',
   scenario: { ...vanishing, targetUtilization: 0.25 },
@@ -179,7 +182,8 @@ const failoverUptimes = [1, 2, 5, 10, 20];
 export const failoverMechanisms: Experiment = {
   name: 'failover-mechanisms',
   figure: 'IJAIT 2009, conclusions',
-  title: 'Abort and restart, or state cookies',
+  title: 'Begin anew, or go on from a state cookie',
+  plotTitle: 'Abort and restart, or state cookies',
   about:
     'The paper concludes this from figures 12 and 13. We compare both mechanisms in one setting, where requests ask for 25 % of the capacity.',
   scenario: { ...vanishing, targetUtilization: 0.25 },
