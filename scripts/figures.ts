@@ -10,8 +10,9 @@ import { verdictsPage } from './figures/verdicts-page.ts';
 const images = 'docs/images/figures';
 const page = 'docs/reference/verdicts.md';
 const defaultFolder = 'dist/figures';
-/** The figures that have an undecided statement with their default number of runs. The papers have 24; failure-reports is too costly for that, and element-monitoring for any more. */
+/** The figures that have an undecided statement with their default number of runs. The papers have 24; the first two figures are too costly for that. */
 const raisedRuns = {
+  'element-monitoring': 6,
   'failure-reports': 6,
   disaster: 24,
   'clean-shutdowns': 24,
