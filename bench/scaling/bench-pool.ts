@@ -13,10 +13,10 @@ export interface PoolSize {
 }
 
 /** Per connection and second. */
-export interface IdleCost {
+interface IdleCost {
   /** CPU time of both sides and the registrar. */
   readonly microseconds: number;
-  /** All packets on loopback, including those of other pools. */
+  /** All packets on loopback. */
   readonly packets: number;
 }
 
@@ -32,16 +32,11 @@ export interface BenchPool {
   stop(): Promise<void>;
 }
 
-/** @param library what the processes import */
-export async function startPool(
-  network: NetworkName,
-  { clients, servers }: PoolSize,
-  library = 'rserpool',
-): Promise<BenchPool> {
-  const registrar = new BenchProcess(party, [library, network, 'registrar']);
+export async function startPool(network: NetworkName, { clients, servers }: PoolSize): Promise<BenchPool> {
+  const registrar = new BenchProcess(party, [network, 'registrar']);
   const address = await registrar.next<string>();
   const startOne = (role: string, count: number): BenchProcess =>
-    new BenchProcess(party, [library, network, role, count, address]);
+    new BenchProcess(party, [network, role, count, address]);
   const start = (role: string, count: number, ofProcess: number): BenchProcess[] =>
     Array.from({ length: Math.ceil(count / ofProcess) }, (_, index) =>
       startOne(role, Math.min(ofProcess, count - index * ofProcess)),

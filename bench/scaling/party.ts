@@ -1,10 +1,10 @@
-// A registrar, or some servers or clients, in a process of their own. Arguments: the library, the network, the role, the number of servers
+// A registrar, or some servers or clients, in a process of their own. Arguments: the network, the role, the number of servers
 // or clients, and their registrar.
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import tls from 'node:tls';
-import type * as Library from 'rserpool';
-import type * as Rpc from 'rserpool/rpc';
+import { preSharedKeyTls, Registrar, silent } from 'rserpool';
+import { connect, serve } from 'rserpool/rpc';
 import type { Pool } from 'rserpool/rpc';
 import { usage } from './common.ts';
 import type { Request } from './common.ts';
@@ -16,10 +16,7 @@ interface Named {
   name(): string;
 }
 
-const [library = '', networkName, role, count = 0, registrar = ''] = process.argv.slice(2);
-const { Registrar, preSharedKeyTls, silent } = (await import(library)) as typeof Library;
-// A release that is loaded from its file has both functions at its root.
-const { connect, serve } = (await import(library === 'rserpool' ? 'rserpool/rpc' : library)) as typeof Rpc;
+const [networkName, role, count = 0, registrar = ''] = process.argv.slice(2);
 // Handshakes are not measured, and the curve that Node 20 chooses for pre-shared keys makes 10,000 of them take minutes.
 tls.DEFAULT_ECDH_CURVE = 'X25519';
 const key = Buffer.alloc(32, 1);
