@@ -126,7 +126,7 @@ export class UdpSender {
       isUsual && packet.length <= this.#segmentBytes && this.#offload.splitsSent ? this.#segmentBytes : 0;
     const segmentBytes = count > 1 ? packet.length : keptBytes;
     if (isUsual && segmentBytes === this.#segmentBytes) return true;
-    if (this.#socket.getSendQueueCount() > 0) return false;
+    if (hasQueuedDatagrams(this.#socket)) return false;
     setSocketOption(this.#socket, 'UDP_SEGMENT', segmentBytes);
     this.#segmentBytes = segmentBytes;
     return true;
@@ -159,9 +159,14 @@ export class UdpSender {
     if (isOffloaded && error !== null && 'code' in error && refusalsOfBatch.includes(error.code))
       this.#offload.giveUp();
     if (error !== null) this.#onError(error);
-    if (this.#waitsForSocket && this.#departures.length > 0 && this.#socket.getSendQueueCount() === 0)
+    if (this.#waitsForSocket && this.#departures.length > 0 && !hasQueuedDatagrams(this.#socket))
       this.flush();
   }
+}
+
+/** Deno cannot tell. It sets no socket options either, so no datagram has to wait there. */
+function hasQueuedDatagrams(socket: Partial<Pick<Socket, 'getSendQueueCount'>>): boolean {
+  return (socket.getSendQueueCount?.() ?? 0) > 0;
 }
 
 /** The packets of a batch have one destination and one size; the last may be shorter. */

@@ -51,3 +51,22 @@ test('what timers without delay send leaves in their own round of the event loop
   const left = (): number => sends.mock.calls.filter(([, udpPort]) => udpPort === socket.udpPort).length;
   expect(await new Promise((resolve) => setImmediate(() => resolve(left())))).toBe(2);
 });
+
+test.each(['forbid', 'allow'] as const)(
+  "a packet with the fragmentation '%s' leaves a socket without getSendQueueCount, as in Deno",
+  async (fragmentation) => {
+    const { getSendQueueCount } = Object.getOwnPropertyDescriptors(Socket.prototype);
+    Reflect.deleteProperty(Socket.prototype, 'getSendQueueCount');
+    const received: number[] = [];
+    const socket = new UdpSocket('127.0.0.1', 0, {
+      onPacket: (packet) => received.push(...packet),
+      onError: () => undefined,
+    });
+    onTestFinished(() => {
+      Object.defineProperty(Socket.prototype, 'getSendQueueCount', getSendQueueCount);
+      socket.close();
+    });
+    socket.send(Uint8Array.of(7), socket, fragmentation);
+    await until(() => expect(received).toEqual([7]));
+  },
+);
