@@ -15,6 +15,17 @@ test('a socket gets the largest buffer that the system does not refuse', () => {
   expect(granted).toEqual([1_048_576]);
 });
 
+test('on Deno, which would allocate it for each datagram, a socket asks for no large buffer', () => {
+  const requests = vi.spyOn(Socket.prototype, 'setRecvBufferSize');
+  process.versions['deno'] = '2.9.6';
+  onTestFinished(() => {
+    delete process.versions['deno'];
+    requests.mockRestore();
+  });
+  new UdpSocket('127.0.0.1', 0, { onPacket: () => undefined, onError: () => undefined }).close();
+  expect(requests).not.toHaveBeenCalled();
+});
+
 test.each([
   { answers: 3, left: 0 },
   { answers: 200, left: 200 },
