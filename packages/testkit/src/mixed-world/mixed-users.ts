@@ -12,8 +12,8 @@ const nextSessionMs = 1_000;
 export class MixedUsers {
   readonly hosts: readonly string[];
   readonly #mixed: MixedWorld;
-  /** What the applications wait for. */
-  readonly #timers = new Set<Timer>();
+  /** What each user's applications wait for. The timers of a killed user never fire, so they must go with it. */
+  readonly #timers = new WeakMap<UserProcess, Set<Timer>>();
   #isClosing = false;
 
   constructor(mixed: MixedWorld, hosts: readonly string[]) {
@@ -37,8 +37,10 @@ export class MixedUsers {
   /** Closes all sessions. No further users start. */
   closeAll(): void {
     this.#isClosing = true;
-    for (const timer of this.#timers) timer.cancel();
-    for (const user of this.#mixed.world.users()) closeSessions(user);
+    for (const user of this.#mixed.world.users()) {
+      for (const timer of this.#timers.get(user) ?? []) timer.cancel();
+      closeSessions(user);
+    }
   }
 
   #openSession(user: UserProcess): void {
@@ -67,11 +69,12 @@ export class MixedUsers {
   }
 
   #later(user: UserProcess, delayMs: number, act: () => void): void {
+    const timers = this.#timers.get(user) ?? new Set();
     const timer = user.host.setTimer(delayMs, () => {
-      this.#timers.delete(timer);
+      timers.delete(timer);
       act();
     });
-    this.#timers.add(timer);
+    this.#timers.set(user, timers.add(timer));
   }
 
   /** In order; then its process ends, and another one comes. */
