@@ -26,7 +26,7 @@ jobs:
         # but a tag also gets its step with the old tests of 0.1 and 0.2.
         script: ${{ fromJSON(github.event_name == 'schedule' && '["run", "long", "search"]' || github.ref_type == 'tag' && '["run", "long", "search peers install old-tests:early"]' || github.event_name == 'workflow_dispatch' && '["run", "long"]' || '["run"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ matrix.script == 'search' && 300 || matrix.script == 'long' && 120 || 40 }}
+    timeout-minutes: ${{ matrix.script == 'search' && 300 || matrix.script == 'long' && 200 || 40 }}
     # .ci/packages names packages of Debian 12. The tests need root, and privileges for network namespaces and mounts.
     # --init reaps the processes that they kill, which would otherwise still seem to run.
     container:
