@@ -73,6 +73,14 @@ test.each(files.filter((path) => path.startsWith('docs/rpc/')))(
   },
 );
 
+test('only the pages on upgrades and stored formats speak of past releases', () => {
+  const pastRelease = /\b(release|version)s? 0\.[1-5]\b|(?<![\d.])0\.[1-5]\.0(?!\.?\d)/i;
+  const mayDoSo = /^docs\/(operations\/upgrading|reference\/(older-|formats\/))/;
+  const pages = files.filter((path) => /^(README|docs\/.*)\.md$/.test(path) && !mayDoSo.test(path));
+  expect(pages.length).toBeGreaterThan(40);
+  expect(pages.filter((page) => pastRelease.test(read(page)))).toEqual([]);
+});
+
 // The name is not ours on npm, and npx runs whatever it finds there if a machine lacks the package.
 test('npx is never told to fetch rserpool, except on a page that has said how to install it', () => {
   const fetching = /(npx|npm exec|npm x)( -y| --yes| --)* @?rserpool\b/;
