@@ -164,7 +164,7 @@ export class UdpSender {
   }
 }
 
-/** Deno cannot tell. It sets no socket options either, so no datagram has to wait there. */
+/** Deno's sockets lack `getSendQueueCount`. We set no socket options on Deno, so no packet has to wait for that queue. */
 function hasQueuedDatagrams(socket: Partial<Pick<Socket, 'getSendQueueCount'>>): boolean {
   return (socket.getSendQueueCount?.() ?? 0) > 0;
 }
