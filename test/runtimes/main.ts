@@ -29,6 +29,7 @@ const checks: Record<string, () => void> = {
   vitest: () => run(project, vitest, 'run'),
   node: () => {
     checkFailovers(['node']);
+    run(project, 'node', 'exit.mjs');
     checkUnwinding(['node']);
     checkUnwinding(['node', '--unhandled-rejections=strict']);
   },
@@ -51,6 +52,7 @@ function checkRuntime(...command: string[]): void {
   env['TEST_RUNTIME'] = command.join(' ');
   checkFailovers(command);
   checkUnwinding(command);
+  run(project, ...command, 'exit.mjs');
   run(root, vitest, 'run', '--mode', 'slow', 'test/certificates');
   run(root, vitest, 'run', '--mode', 'system', 'test/manual/guide');
 }
