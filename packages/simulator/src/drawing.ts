@@ -1,9 +1,9 @@
 import type { TopLevelSpec } from 'vega-lite';
-import { labelsOf } from './experiment.ts';
+import { labelOf, labelsOf } from './experiment.ts';
 import type { Experiment, Panel, Parameter } from './experiment.ts';
 import { doubtOf } from './experiment-result.ts';
 import type { ExperimentResult } from './experiment-result.ts';
-import { type Measure, measures } from './measures.ts';
+import { captionOf } from './measures.ts';
 import { estimateOf } from './readings.ts';
 import type { PointResult } from './readings.ts';
 
@@ -117,11 +117,6 @@ export async function drawSvg(spec: TopLevelSpec): Promise<string> {
   }
 }
 
-function axisTitleOf(measure: Measure): string {
-  const { title, axisTitle = title } = measures[measure];
-  return axisTitle;
-}
-
 function isHeatMap({ curves }: Experiment): boolean {
   return curves[0].levels.length > colours.length;
 }
@@ -145,7 +140,7 @@ function notesOf(experiment: Experiment, all: readonly PointResult[]): string[] 
   const notes = [
     most === 1 ? 'Single runs' : `Means of ${fewest === most ? most : `${fewest} to ${most}`} runs`,
   ];
-  if (isMap) notes.push(panels.map(({ measure }) => axisTitleOf(measure)).join(' | '));
+  if (isMap) notes.push(panels.map(({ measure }) => captionOf(measure)).join(' | '));
   else if (most > 1) notes.push('bars: 95 % intervals');
   if (doubts.length > 0) notes.push(`${isMap ? 'in brackets' : 'hollow markers'}: ${doubts.join(', or ')}`);
   if (panels.some(({ published }) => published !== undefined)) notes.push("dotted: the paper's numbers");
@@ -164,13 +159,11 @@ function rowOf(experiment: Experiment, point: PointResult, { measure, published 
   const { mean, halfWidth } = estimateOf(measure, point);
   const margin = Number.isFinite(halfWidth) ? halfWidth : 0; // a single run has no interval
   const [first, second] = labelsOf(experiment, point.place).slice(experiment.facets?.length ?? 0, -1);
-  const x =
-    experiment.x.levels.find(({ value }) => value === point.place.at(-1))?.label ?? point.place.at(-1);
   const isDoubtful = doubtOf(point) !== undefined;
   return {
     first,
     second: second === undefined ? undefined : second + dashSuffix,
-    x,
+    x: point.place.at(-1),
     mean,
     low: mean - margin,
     high: mean + margin,
@@ -187,9 +180,11 @@ interface Frame {
 function xAxisOf(experiment: Experiment, rows: readonly Row[]) {
   const xs = rows.map((row) => row.x);
   const isNumeric = new Set(xs).size > 1 && xs.every((value) => Number.isFinite(value));
-  const isCrowded = [...new Set(xs)].join('').length > 55;
+  const values = [...new Set(xs)];
+  const isCrowded = values.map((value) => labelOf(experiment.x, value)).join('').length > 55;
   const isPublished = experiment.statements.length > 0; // it keeps the paper's axis
   const logarithmic = isNumeric && !isPublished ? logarithmicAxisOf(xs.map(Number)) : undefined;
+  const ticks = isNumeric ? labelledTicksOf(experiment.x, xs.map(Number)) : undefined;
   return {
     field: 'x',
     type: isNumeric ? 'quantitative' : 'ordinal',
@@ -198,7 +193,17 @@ function xAxisOf(experiment: Experiment, rows: readonly Row[]) {
     axis: { labelAngle: isNumeric || !isCrowded ? 0 : -30 },
     ...(isNumeric && { scale: { zero: Math.min(...xs.map(Number)) < 50 } }),
     ...logarithmic,
+    ...ticks,
   } as const;
+}
+
+/** On a numeric axis, labels change the text of the ticks, but not their places. */
+function labelledTicksOf(parameter: Parameter, xs: readonly number[]) {
+  if (parameter.levels.every(({ label }) => label === undefined)) return undefined;
+  const values = [...new Set(xs)];
+  const labels = values.map((value) => labelOf(parameter, value));
+  const labelExpr = `${JSON.stringify(labels)}[indexof(${JSON.stringify(values)}, datum.value)]`;
+  return { axis: { values, labelExpr, labelOverlap: 'greedy', labelFlush: false } } as const;
 }
 
 /** An axis with a tick at each value, if the values crowd on a linear axis and spread at least twice as well on this one. */
@@ -233,13 +238,13 @@ function drawCurves(
   const hasOwnAxis = range[0] < range[1];
   const [bottom = 0, top = 0] = domain;
   const scale = { domain: hasOwnAxis ? domain : [bottom, 1.1 * top], nice: !hasOwnAxis };
-  const y = (field: string) => ({ field, type: 'quantitative', title: axisTitleOf(measure), scale }) as const;
+  const y = (field: string) => ({ field, type: 'quantitative', title: captionOf(measure), scale }) as const;
   const ofCurve = <Range>(parameter: Parameter, field: string, ranges: Range[], suffix = '') => ({
     field,
     type: 'nominal' as const,
     title: parameter.title,
     scale: {
-      domain: parameter.levels.map(({ value, label }) => (label ?? String(value)) + suffix),
+      domain: parameter.levels.map(({ value }) => labelOf(parameter, value) + suffix),
       range: ranges,
     },
   });
@@ -258,7 +263,11 @@ function drawCurves(
   return {
     width: 360,
     height: 300,
-    data: { values: rows.map((row) => (x.type === 'quantitative' ? row : { ...row, x: String(row.x) })) },
+    data: {
+      values: rows.map((row) =>
+        x.type === 'quantitative' ? row : { ...row, x: labelOf(experiment.x, row.x) },
+      ),
+    },
     layer: [
       {
         transform: withInterval,
@@ -294,7 +303,7 @@ function drawHeatMap(experiment: Experiment, _panel: Panel, rows: Row[], frame: 
   const values = rows.map(({ first, second, x, mean, isDoubtful }) => {
     const text = Number.isNaN(mean) ? 'none' : mean.toFixed(top < 20 ? 2 : 0);
     const name = second === undefined ? first : `${first}, ${second}`;
-    return { name, x: String(x), mean, text: isDoubtful ? `(${text})` : text };
+    return { name, x: labelOf(experiment.x, x), mean, text: isDoubtful ? `(${text})` : text };
   });
   const axis = { title: null, ticks: false, domain: false, labelLimit: 400, labels: frame.isFirstColumn };
   return {

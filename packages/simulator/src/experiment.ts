@@ -7,7 +7,7 @@ export interface Experiment {
   /** Where it was published. */
   readonly figure: string;
   readonly title: string;
-  /** The heading of its plot. Default: `title`, which the command also prints. */
+  /** The heading of its plot, if it is not `title`. The terminal always shows `title`. */
   readonly plotTitle?: string;
   /** The setting, for readers who don't know the paper. */
   readonly about: string;
@@ -34,9 +34,9 @@ export interface Parameter {
   readonly name: string;
   readonly title: string;
   readonly levels: readonly {
-    /** Identifies the level in tables, in JSON and for `--vary`. */
+    /** Identifies the level in the terminal, the `.tsv` file and JSON, and for `--vary`. */
     readonly value: Value;
-    /** What plots and reports show instead of the value, such as `LU-DPF` for 1. */
+    /** What plots and the HTML report show instead of the value, such as `LU` for `least-used`. */
     readonly label?: string;
     readonly change: Change;
   }[];
@@ -67,12 +67,18 @@ export function withLabels(parameter: Parameter, labels: Readonly<Record<Value, 
   return { ...parameter, levels };
 }
 
-/** What plots and reports show for each value of a place. */
+/** What plots and reports show for a value. They group points by this text, so a label that two levels share gets the value added. */
+export function labelOf({ levels }: Parameter, value: Value | undefined): string {
+  const textOf = (level: Parameter['levels'][number]): string => String(level.label ?? level.value);
+  const own = levels.find((level) => level.value === value);
+  if (own?.label === undefined) return String(value);
+  const isShared = levels.some((other) => other !== own && textOf(other) === textOf(own));
+  return isShared ? `${textOf(own)} (${value})` : textOf(own);
+}
+
+/** The label of each value of a place. */
 export function labelsOf(experiment: Experiment, place: Place): string[] {
-  return parametersOf(experiment).map(({ levels }, index) => {
-    const value = place[index];
-    return levels.find((level) => level.value === value)?.label ?? String(value);
-  });
+  return parametersOf(experiment).map((parameter, index) => labelOf(parameter, place[index]));
 }
 
 export interface Panel {

@@ -5,8 +5,6 @@ import type { Results } from './statistics.ts';
 interface MeasureDefinition {
   /** With its unit, for column headings. */
   readonly title: string;
-  /** For plots. Default: `title`. */
-  readonly axisTitle?: string;
   readonly of: (run: Results, scenario: Partial<Scenario>) => number;
   /** The standard deviation to assume where a single run tells none. Default: that of a mean of exponential requests. */
   readonly noise?: (value: number, requests: number) => number;
@@ -20,7 +18,6 @@ const definitions = {
   utilization: { title: 'utilization (%)', of: ({ utilization }) => 100 * utilization },
   speed: {
     title: "handling speed (% of an element's)",
-    axisTitle: 'handling speed (% of server capacity)',
     of: ({ handlingSpeed }) => 100 * handlingSpeed,
     // In RSPSIM's results, low speeds vary almost as much as high ones, until they are near 0.
     noise: (percent, requests) => Math.min(8 * percent, Math.max(percent, 50)) / Math.sqrt(requests),
@@ -58,3 +55,8 @@ const definitions = {
 export type Measure = keyof typeof definitions;
 
 export const measures: Readonly<Record<Measure, MeasureDefinition>> = definitions;
+
+/** What plots and the HTML report call a measure. Programs read `title` from the terminal's output, so that one cannot change. */
+export function captionOf(measure: Measure): string {
+  return measure === 'speed' ? 'handling speed (% of server capacity)' : measures[measure].title;
+}

@@ -2,7 +2,7 @@ import { labelsOf, parametersOf } from './experiment.ts';
 import type { Panel } from './experiment.ts';
 import { doubtOf, verdictOf } from './experiment-result.ts';
 import type { ExperimentResult } from './experiment-result.ts';
-import { measures } from './measures.ts';
+import { captionOf } from './measures.ts';
 import { estimateOf } from './readings.ts';
 import { estimateText } from './summary.ts';
 import { commentsOf } from './table.ts';
@@ -85,7 +85,7 @@ function numbersOf({ experiment, points }: ExperimentResult, { measure }: Panel)
   const head = [...columns.slice(0, -1).map(({ title }) => title), ...xs].map(
     (title) => `<th>${escape(title)}`,
   );
-  const caption = escape(`${measures[measure].title}, by ${experiment.x.title}`);
+  const caption = escape(`${captionOf(measure)}, by ${experiment.x.title}`);
   return `<table><caption>${caption}</caption><tr>${head.join('')}${rows.join('')}</table>`;
 }
 

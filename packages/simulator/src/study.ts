@@ -145,7 +145,12 @@ export function changeExperiment(experiment: Experiment, changes: Changes): Expe
   for (const { levels } of added) for (const { change } of levels) refuseVaried(experiment, change({}));
   const replaced = (parameter: Parameter): Parameter => {
     const levels = varied.find(({ name }) => name === parameter.name)?.levels;
-    return levels === undefined ? parameter : { ...parameter, levels };
+    if (levels === undefined) return parameter;
+    const labelled = levels.map((level) => {
+      const label = parameter.levels.find(({ value }) => value === level.value)?.label;
+      return label === undefined ? level : { ...level, label };
+    });
+    return { ...parameter, levels: labelled };
   };
   const [first, second] = experiment.curves;
   const before = scenarioOf(experiment.scenario);
@@ -246,9 +251,9 @@ function withPolicyIn(folder: string, scenario: Partial<Scenario>): Partial<Scen
 function placedIn(folder: string, experiment: Experiment): Experiment {
   const placed = (parameter: Parameter): Parameter => ({
     ...parameter,
-    levels: parameter.levels.map(({ value, change }) => ({
-      value,
-      change: (scenario) => withPolicyIn(folder, change(scenario)),
+    levels: parameter.levels.map((level) => ({
+      ...level,
+      change: (scenario) => withPolicyIn(folder, level.change(scenario)),
     })),
   });
   const [first, second] = experiment.curves;

@@ -1,4 +1,6 @@
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import {
   changeExperiment,
@@ -7,6 +9,7 @@ import {
   estimate,
   estimateOf,
   experiments,
+  loadStudy,
   pointsOf,
   readTable,
   reportPage,
@@ -14,7 +17,7 @@ import {
   summaryOf,
   writeTable,
 } from '../src/index.ts';
-import type { Experiment, Point, Results } from '../src/index.ts';
+import type { Experiment, Parameter, Point, Results } from '../src/index.ts';
 import { resultOf } from '../src/experiment-result.ts';
 
 const run: Results = {
@@ -169,6 +172,52 @@ test('plots and reports say LU and LU-DPF, while tables and JSON keep the values
   expect(reportPage([{ result, svg: '', table: '' }])).toContain('<tr><th>LU-DPF<td>');
   expect(writeTable(result, [])).toContain('\n1\tnormal\t1\t');
   expect(summaryOf(result).points[0]?.at).toEqual({ penalty: 0, phase: 'normal' });
+});
+
+test('levels with the same label stay apart in plots and reports', async () => {
+  const study = studyOf('study', { vary: { lanDelayMs: [1, 2], wanDelayMs: [3, 4] }, measures: ['speed'] });
+  const labelled = (parameter: Parameter, label: string) => ({
+    ...parameter,
+    levels: parameter.levels.map((level) => ({ ...level, label })),
+  });
+  const result = resultFrom(
+    { ...study, curves: [labelled(study.curves[0], 'LAN')], x: labelled(study.x, 'WAN') },
+    () => [{}],
+  );
+  const svg = await drawFigure(result);
+  const legend = [...svg.matchAll(/role-legend-label[^>]*><text[^>]*>([^<]*)</g)].map(([, label]) => label);
+  expect(legend).toEqual(['LAN (1)', 'LAN (2)']);
+  expect(new Set(placesIn(svg, 'symbol').map(({ x }) => x)).size).toBe(2);
+  expect(reportPage([{ result, svg: '', table: '' }])).toContain('<th>WAN (3)<th>WAN (4)<tr><th>LAN (1)<td>');
+});
+
+test('labels on a numeric x-axis do not move the points', async () => {
+  const study = studyOf('study', { vary: { wanDelayMs: [20, 40, 80] }, measures: ['speed'] });
+  const levels = study.x.levels.map((level) =>
+    level.value === 20 ? { ...level, label: `"near" \\ ']` } : level,
+  );
+  const plain = await drawFigure(resultFrom(study, () => [{}]));
+  const labelled = await drawFigure(resultFrom({ ...study, x: { ...study.x, levels } }, () => [{}]));
+  expect(placesIn(labelled, 'symbol')).toEqual(placesIn(plain, 'symbol'));
+  const [, ticks = ''] = /role-axis-label[^>]*>(.*?)<\/g>/.exec(labelled) ?? [];
+  expect([...ticks.matchAll(/>([^<]+)</g)].map(([, text]) => text)).toEqual([`"near" \\ ']`, '40', '80']);
+});
+
+test("an experiment's file keeps its labels, also with --vary", async ({ onTestFinished }) => {
+  const folder = mkdtempSync(join(tmpdir(), 'rserpool-labels-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const path = join(folder, 'mine.mjs');
+  writeFileSync(
+    path,
+    `const level = (name, value, label) => ({ value, label, change: () => ({ [name]: value }) });
+    export default {
+      name: 'mine', title: 'Mine', scenario: {}, panels: [{ measure: 'speed', range: [0, 100] }],
+      curves: [{ name: 'policy', title: 'policy', levels: [level('policy', 'least-used', 'LU')] }],
+      x: { name: 'lanDelayMs', title: 'delay', levels: [level('lanDelayMs', 1, 'near')] },
+    };`,
+  );
+  const { curves, x } = await loadStudy(path, { set: [], vary: ['policy=random,least-used'] });
+  expect([...curves[0].levels, ...x.levels].map(({ label }) => label)).toEqual([undefined, 'LU', 'near']);
 });
 
 test('colours and dashes have a legend each, even with the same labels', async () => {
