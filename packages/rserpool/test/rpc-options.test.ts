@@ -164,6 +164,7 @@ test('RSERPOOL_COMPATIBILITY has no effect', async () => {
   expect(await pool.echo(value)).toEqual(value);
   // Each reader of the variable rejects this value.
   vi.stubEnv('RSERPOOL_COMPATIBILITY', 'wrong');
+  vi.stubEnv('RSERPOOL_TLS_PSK_FILE', undefined); // the mode `tls` sets it, but a test pool's registrar has no key
   await using tested = await testPool(Cart, {
     methods: ['add'],
     environment: true,
