@@ -36,7 +36,7 @@ const socketTests: Selection = {
   exclude: [
     // They choose their transports themselves, or expect the default's addresses.
     'packages/pool/test/{address,advertise,announce,bad-input,http-server,message-programs}.*',
-    'packages/pool/test/{send-queue-limit,several-transports,stream-range,transport-choice}.*',
+    'packages/pool/test/{rejection-reasons,send-queue-limit,several-transports,stream-range,transport-choice}.*',
     'packages/rserpool/test/{calls-reused-buffers,each-transport,idle-connections,mistakes,probes,server-metrics}.*',
     'packages/{pool,rserpool}/test/system/**',
     'packages/rserpool/test/{call-source,calls-types}.*', // they use none
