@@ -37,7 +37,7 @@ export async function install(folder: string, source = root): Promise<void> {
       {
         name: 'observed shop',
         setup: (bundler) =>
-          bundler.onResolve({ filter: /^rserpool$/ }, ({ path, importer }) =>
+          bundler.onResolve({ filter: /^rserpool(\/|$)/ }, ({ path, importer }) =>
             importer.startsWith(programs)
               ? { path, external: true }
               : { path: join(programs, 'observed.ts') },
