@@ -15,9 +15,18 @@ const recorder = `addEventListener('load', () => addEventListener('pageshow', ({
   localStorage.setItem('shown', JSON.stringify([...shown, { persisted, text: document.body.innerText.trim() }]));
 }))`;
 
+// The examples' demo panels poll their site, and Firefox does not cache a page that is left with a request in flight.
+const demoPollBlocker = `{
+  const originalFetch = fetch;
+  globalThis.fetch = (resource, options) =>
+    String(resource).startsWith('/demo/') ? new Promise(() => {}) : originalFetch(resource, options);
+}`;
+
+/** Opens a tab for `pressBackUntilReload`. Its demo panel, if it has one, sends no requests. */
 export async function openRecordedTab(context: BrowserContext, url: string): Promise<Page> {
   const tab = await context.newPage();
   await tab.addInitScript(recorder);
+  await tab.addInitScript(demoPollBlocker);
   await tab.goto(url);
   return tab;
 }
