@@ -4,6 +4,7 @@ import type { PathAddress } from '../port/packet-link.ts';
 import { connectedSocket, isRefusal } from './connected-socket.ts';
 import { Lifeline } from './lifeline.ts';
 import { lifelineNote, lifelinePortOf, noteOf, packetOfNote, readUint16 } from './link-note.ts';
+import { reportsRefusalsAt, testRefusalsAt } from './local-refusals.ts';
 import { machine } from './machine.ts';
 import { clearTimeout, performance, setTimeout } from './real-time.ts';
 import { keyOf, refusals } from './refusals.ts';
@@ -148,12 +149,12 @@ export class WatchedPeer {
       setTimeout(() => WatchedPeer.#probeUntilRefused(key, laterPausesMs), pauseMs).unref();
   }
 
-  /** On this machine every probe of a dead process is refused, so a lifeline alone means nothing there. Deno hears no refusals. */
+  /** Where this machine reports its own refusals, every probe of a dead local process is refused, so a lifeline alone means nothing. */
   get #isSuspect(): boolean {
     if (this.#signsOfDeath.has('probe-refused')) return true;
-    return (
-      this.#signsOfDeath.size > 0 && (!machine.isOwn(this.#remote.address) || 'deno' in process.versions)
-    );
+    const { address } = this.#remote;
+    const wouldBeRefused = machine.isOwn(address) && reportsRefusalsAt(address);
+    return this.#signsOfDeath.has('lifeline-closed') && !wouldBeRefused;
   }
 
   #onSignOfDeath(sign: SignOfDeath): void {
@@ -183,6 +184,7 @@ export class WatchedPeer {
 
   #holdLifeline(port: number): void {
     const { key, localAddress } = this;
+    if (machine.isOwn(this.#remote.address)) testRefusalsAt(this.#remote.address);
     Lifeline.hold(
       key,
       { localAddress, host: this.#remote.address, port },
