@@ -47,7 +47,7 @@ export async function findResults(
   folder: string,
   returns: readonly string[],
   before: Stamps,
-  unfinished: readonly string[],
+  unfinished: readonly string[] | 'unknown',
   tell: (text: string) => void,
   { patterns, workdir, returnsFailed = false, hasSucceeded = true }: ResultOptions = {},
 ): Promise<Results> {
@@ -62,8 +62,7 @@ export async function findResults(
   const report = hasSucceeded ? { missing, unasked: unasked.slice(0, maxUnasked) } : { missing: [] };
   if (names.size === 0 || (missing.length > 0 && !returnsFailed)) return { files: [], ...report };
   try {
-    const cut = unfinished.map((path) => relative(realpathSync(folder), path)).find(isReturned);
-    const problem = cut && `a process in the background was still writing ${cut}`;
+    const problem = whyUnfinished(unfinished, folder, isReturned);
     if (problem !== undefined && !returnsFailed) throw new Error(problem);
     const { files, layout, skipped } = await listTree(folder, [...names], { withInodes: !!workdir });
     for (const { path } of files) accessSync(join(folder, path), constants.R_OK);
@@ -73,6 +72,17 @@ export async function findResults(
   } catch (thrown) {
     return { files: [], missing: [...returns], problem: messageOf(thrown) };
   }
+}
+
+function whyUnfinished(
+  unfinished: readonly string[] | 'unknown',
+  folder: string,
+  isReturned: (path: string) => boolean,
+): string | undefined {
+  if (unfinished === 'unknown')
+    return 'a process in the background was stopped, and may have been writing a result. Install lsof on the machine, or let the job end its processes';
+  const cut = unfinished.map((path) => relative(realpathSync(folder), path)).find(isReturned);
+  return cut && `a process in the background was still writing ${cut}`;
 }
 
 /** A pattern does not match what the job was given and has left as it was: that is no result. */

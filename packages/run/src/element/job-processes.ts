@@ -10,6 +10,7 @@ import { atExit, sleepSync } from './at-exit.ts';
 import { removeFolderSync, withRoom } from './disk-space.ts';
 import { graceMs, startKeeper } from './keeper.ts';
 import { newLauncher } from './launcher.ts';
+import { activityOfGroup, filesWrittenByGroup } from './process-group.ts';
 import {
   environmentOf,
   filesWrittenBy,
@@ -19,6 +20,7 @@ import {
   stateOf,
   usesMoreThan,
 } from './process-table.ts';
+import type { Activity } from './process-table.ts';
 import { ShutdownWatch } from './shutdown-watch.ts';
 import { StartCheck } from './start-check.ts';
 
@@ -47,7 +49,7 @@ interface RunningJob {
 
 export interface ProcessEnd extends Pick<JobEnd, 'exitCode' | 'signal' | 'runtimeMs' | 'exceeded'> {
   /** Files that idle background processes had open for writing when they were stopped. */
-  readonly unfinished?: readonly string[] | undefined;
+  readonly unfinished?: readonly string[] | 'unknown' | undefined;
 }
 
 type ProcessRequest = Pick<
@@ -183,16 +185,19 @@ export class JobProcesses {
       const pids = this.#processesOf(job);
       if (pids.length === 0) return unfinished;
       const nowMs = performance.now();
-      const states = pids.map(stateOf);
+      const states = await activityOf(pids, nowMs - sinceMs);
       const ticks = states.reduce((sum, state) => sum + state.ticks, 0);
-      if (Math.abs(ticks - work.ticks) >= 20 || hasOutput()) work = { atMs: nowMs, ticks };
+      const isActive = states.some((state) => state.isActive);
+      // `ps` misses the CPU time of short-lived children, so a process that it finds running counts as work.
+      const hasWorked = Math.abs(ticks - work.ticks) >= 20 || (isActive && !hasProcessTable);
+      if (hasWorked || hasOutput()) work = { atMs: nowMs, ticks };
       if (job.killAtMs !== undefined) {
         if (nowMs > job.killAtMs + graceMs) return unfinished; // it hangs in the kernel, or is not ours to kill
       } else if (job.killsAtOnce) this.#stop(job);
       else if (!hasSucceeded) {
         if (nowMs > sinceMs + graceMs) this.#stop(job); // time enough for `2> >(tee log)` to pass the error on
-      } else if (nowMs > work.atMs + idleMs && !states.some(({ isActive }) => isActive)) {
-        unfinished = pids.flatMap(filesWrittenBy);
+      } else if (nowMs > work.atMs + idleMs && !isActive) {
+        unfinished = await writtenFilesOf(pids);
         tell(
           `left processes in the background, which were stopped after ${idleMs / 1_000} idle seconds; end the command with 'wait' if they matter`,
         );
@@ -280,6 +285,21 @@ export class JobProcesses {
 }
 
 const discardOutput: Surroundings['onOutput'] = (_, output) => finished(output.resume(), { writable: false });
+
+/** @param pids without a process table, only the group */
+async function activityOf(pids: readonly number[], waitedMs: number): Promise<readonly Activity[]> {
+  if (hasProcessTable) return pids.map(stateOf);
+  const [group = 0] = pids;
+  if (waitedMs < watchIntervalMs) return []; // `ps` costs more than a short job
+  return (await activityOfGroup(group)) ?? [];
+}
+
+/** @param pids without a process table, only the group */
+async function writtenFilesOf(pids: readonly number[]): Promise<ProcessEnd['unfinished']> {
+  if (hasProcessTable) return pids.flatMap(filesWrittenBy);
+  const [group = 0] = pids;
+  return filesWrittenByGroup(group);
+}
 
 /** Each process gets the signal once. */
 function signalJob({ group }: RunningJob, pids: readonly number[], signal: NodeJS.Signals): void {

@@ -8,13 +8,16 @@ export const processIds = (): readonly number[] => list('/proc').map(Number).fil
 
 export const environmentOf = (pid: number): readonly string[] => readText(`/proc/${pid}/environ`).split('\0');
 
-interface ProcessState {
-  readonly isAlive: boolean;
+export interface Activity {
   /** It runs, or waits for a CPU or a disk. */
   readonly isActive: boolean;
-  readonly group: number;
-  /** CPU time in hundredths of a second, with that of children that have ended. */
+  /** CPU time in hundredths of a second. /proc includes that of children that have ended. */
   readonly ticks: number;
+}
+
+interface ProcessState extends Activity {
+  readonly isAlive: boolean;
+  readonly group: number;
 }
 
 export function stateOf(pid: number): ProcessState {
