@@ -1,6 +1,8 @@
 // Writes into dist/npm what goes to npm: `rserpool`, the library and the command in one package, `@rserpool/sctp`, and `@rserpool/opentelemetry`.
 // The first two need no other package: ARCHITECTURE.md says why. `npm run pack` builds before, and packs afterwards.
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+// On Windows, some versions of cpSync and rmSync crash on paths outside ASCII (nodejs/node#54476, #56049).
+import { cp, rm } from 'node:fs/promises';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { bundleBrowser, bundleLibrary, bundleSimulator } from './npm-packages/bundles.ts';
@@ -30,7 +32,7 @@ const output = newFolder ?? join(root, 'dist/npm');
 if (repositoryUrl === undefined)
   console.log('package.json has no repository.url: the packages will not link to the manual');
 
-if (newFolder === undefined) rmSync(output, { recursive: true, force: true });
+if (newFolder === undefined) await rm(output, { recursive: true, force: true });
 await writePackage('sctp');
 await writePackage('opentelemetry');
 // npm refuses to install ours beside a version outside these ranges, also for an optional peer. So they have no upper end, and koffi has
@@ -59,9 +61,9 @@ await writePackage('rserpool', {
   threads: { 'element-agent-worker': join(packages, 'pool/src/pool-element/element-agent-worker.ts') },
 });
 await bundleSimulator(join(packages, 'simulator'), join(rserpool, 'dist'), optionalPeers);
-cpSync(join(packages, 'cli/bin'), join(rserpool, 'bin'), { recursive: true });
-cpSync(join(packages, 'cli/wireshark'), join(rserpool, 'wireshark'), { recursive: true });
-cpSync(join(packages, 'web/dist/live.html'), join(rserpool, 'dist/live.html'));
+await cp(join(packages, 'cli/bin'), join(rserpool, 'bin'), { recursive: true });
+await cp(join(packages, 'cli/wireshark'), join(rserpool, 'wireshark'), { recursive: true });
+await cp(join(packages, 'web/dist/live.html'), join(rserpool, 'dist/live.html'));
 copyWithoutMaps(join(packages, 'cli/dist/bundle'), join(rserpool, 'dist/bundle'));
 
 interface Additions {
@@ -114,8 +116,8 @@ async function writePackage(name: string, additions: Additions = {}): Promise<vo
   };
   writeFileSync(join(to, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
   writeFileSync(join(to, 'README.md'), withWholeLinks(readFileSync(join(from, 'README.md'), 'utf8')));
-  cpSync(join(root, 'LICENSE'), join(to, 'LICENSE'));
-  if (existsSync(join(root, 'NOTICE'))) cpSync(join(root, 'NOTICE'), join(to, 'NOTICE'));
+  await cp(join(root, 'LICENSE'), join(to, 'LICENSE'));
+  if (existsSync(join(root, 'NOTICE'))) await cp(join(root, 'NOTICE'), join(to, 'NOTICE'));
 }
 
 /** The command's source maps are larger than all of the library's, and no application's stack passes through the command. */

@@ -18,7 +18,7 @@ readOptions(help, {});
 const root = fileURLToPath(new URL('..', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'rserpool-site-'));
 try {
-  const documents = writeDocuments(root, folder, repositoryUrl);
+  const documents = await writeDocuments(root, folder, repositoryUrl);
   const typedoc = await Application.bootstrapWithPlugins({
     options: join(root, 'typedoc.json'),
     ...documents,

@@ -1,7 +1,7 @@
 // Bundles the command and everything that it needs into dist/bundle. Node starts it in half the time, because it no longer opens 400 files,
 // and whoever installs the package `rserpool` gets nothing else from npm.
 import { spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
@@ -82,4 +82,4 @@ writeFileSync(join(outdir, inventory), `${JSON.stringify(packages, null, 2)}\n`)
 
 const outputs = Object.keys({ ...metafile.outputs, ...worker.metafile.outputs });
 const written = new Set([licences, inventory, ...outputs.map((path) => basename(path))]);
-for (const name of readdirSync(outdir)) if (!written.has(name)) rmSync(join(outdir, name));
+for (const name of readdirSync(outdir)) if (!written.has(name)) unlinkSync(join(outdir, name));

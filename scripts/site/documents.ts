@@ -1,5 +1,6 @@
 // Copies the manual into a folder, in the form in which TypeDoc reads documents: with titles, an order, and only links that a site can serve.
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cp } from 'node:fs/promises';
 import { dirname, join, posix } from 'node:path';
 import { indexPage, sectionsOf } from './contents.ts';
 
@@ -12,7 +13,11 @@ export interface Documents {
 }
 
 /** @param repositoryUrl links to source files lead there; without it they become text */
-export function writeDocuments(root: string, folder: string, repositoryUrl: string | undefined): Documents {
+export async function writeDocuments(
+  root: string,
+  folder: string,
+  repositoryUrl: string | undefined,
+): Promise<Documents> {
   const read = (page: string): string => readFileSync(join(root, page), 'utf8');
   const sections = sectionsOf(read(indexPage));
   const pages = new Set([homePage, indexPage, ...sections.flatMap((section) => section.pages)]);
@@ -24,7 +29,7 @@ export function writeDocuments(root: string, folder: string, repositoryUrl: stri
     return path;
   }
 
-  cpSync(join(root, 'docs/images'), join(folder, 'docs/images'), { recursive: true });
+  await cp(join(root, 'docs/images'), join(folder, 'docs/images'), { recursive: true });
   for (const page of pages)
     write(page, (page === homePage ? '' : frontMatter(titleOf(page, read(page)))) + read(page));
   const sectionPages = sections.map(({ title, text, pages: children }, index) => {

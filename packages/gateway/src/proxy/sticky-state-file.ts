@@ -2,7 +2,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { access, constants, lstat, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { tmpdir } from 'node:os';
-import { isAbsolute, join } from 'node:path';
+import { delimiter, isAbsolute, join } from 'node:path';
 import type { Log } from '@rserpool/pool';
 import type { Server } from '../engines/server.ts';
 import { messageOf } from '../gateway-error.ts';
@@ -113,7 +113,7 @@ export class StickyStateFile {
 /** The first usable folder. Service accounts often have no home, so the last choice is temporary. @throws Error if there is none */
 async function stateFolder(): Promise<string> {
   const { STATE_DIRECTORY = '', XDG_STATE_HOME = '', HOME = '' } = process.env;
-  const [systemdFolder = ''] = STATE_DIRECTORY.split(':');
+  const [systemdFolder = ''] = STATE_DIRECTORY.split(delimiter);
   const parents = [systemdFolder, XDG_STATE_HOME, join(HOME, '.local', 'state')].filter(isAbsolute);
   for (const parent of parents) {
     const folder = await privateFolder(join(parent, 'rserpool')).catch(() => undefined);
