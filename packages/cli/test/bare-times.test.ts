@@ -11,8 +11,8 @@ afterAll(() => rmSync(folder, { recursive: true }));
 afterEach(() => void vi.unstubAllEnvs());
 
 /** The settings that a line is warned of. `proxy` without `--listen` ends before it opens anything. */
-async function warned(line: string): Promise<readonly string[]> {
-  const { stderr } = await runHere(line.split(' '));
+async function warned(line: string, ...paths: string[]): Promise<readonly string[]> {
+  const { stderr } = await runHere([...line.split(' '), ...paths]);
   return Array.from(stderr.matchAll(/([\w-]+): [\d.]+ means/g), ([, source = '']) => source);
 }
 
@@ -35,7 +35,7 @@ test('variables and files are warned of where they are in effect', async () => {
   const file = join(folder, 'proxy.yaml');
   writeFileSync(file, 'timeout: 30\ndrain: "30000"\nconnect-timeout: 2\n');
   vi.stubEnv('RSERPOOL_TIMEOUT', '20');
-  expect(await warned(`proxy Web --config ${file} --connect-timeout 2s`)).toEqual([
+  expect(await warned('proxy Web --connect-timeout 2s --config', file)).toEqual([
     'RSERPOOL_TIMEOUT',
     'drain',
   ]);

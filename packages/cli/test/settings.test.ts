@@ -243,7 +243,7 @@ describe('the error for a wrong setting says where it is, what was expected and 
   ])('in the file: %s', async (content, message) => {
     const error = await read([], content).catch((thrown: unknown) => thrown);
     expect(error).toMatchObject({ exitCode: ExitCode.usage });
-    expect(String(error)).toContain(`${folder}/test.yaml: `);
+    expect(String(error)).toContain(`${join(folder, 'test.yaml')}: `);
     expect(String(error)).toContain(message);
   });
 

@@ -1,6 +1,7 @@
 import { chmodSync, mkdtempSync, readdirSync, renameSync, statSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { lacks, missingPosix } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
 import { ErrorCode, PoolElement, PoolUser, RSerPoolError, silent } from 'rserpool';
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -8,6 +9,8 @@ import { startHttpProxy, StickyStateFile } from '../src/index.ts';
 import { ask } from './http-client.ts';
 import { named } from './http-proxies.ts';
 import { host, poolOf, portOf, type TestPool } from './pools.ts';
+
+const lacksModes = lacks(missingPosix('file modes and user ids'));
 
 /** Names the server with element identifier 1. */
 const cookie = 'rserpool-39a10f=c39a5286ef727004';
@@ -157,10 +160,15 @@ describe('the state file', () => {
     },
   );
 
-  test.each([
-    ['is truncated', (path: string) => writeFileSync(path, '{"cook')],
-    ['is writable by other users', (path: string) => chmodSync(path, 0o666)],
-  ])('is ignored with one warning if it %s', async (_, spoil) => {
+  test.for([
+    { state: 'is truncated', spoil: (path: string) => writeFileSync(path, '{"cook'), isSkipped: false },
+    {
+      state: 'is writable by other users',
+      spoil: (path: string) => chmodSync(path, 0o666),
+      isSkipped: lacksModes,
+    },
+  ])('is ignored with one warning if it $state', async ({ spoil, isSkipped }, { skip }) => {
+    skip(isSkipped);
     const log = vi.fn();
     const file = newStateFile({}, log);
     await file.save(state);
@@ -180,7 +188,7 @@ describe('the state file', () => {
     expect(log).not.toHaveBeenCalled();
   });
 
-  test('is not trusted in a temporary folder of another user', async () => {
+  test.skipIf(lacksModes)('is not trusted in a temporary folder of another user', async () => {
     for (const name of ['STATE_DIRECTORY', 'XDG_STATE_HOME', 'HOME']) vi.stubEnv(name, '/dev/null');
     vi.stubEnv('TMPDIR', folder);
     await newStateFile().save(state);
@@ -190,17 +198,20 @@ describe('the state file', () => {
     expect(await newStateFile().load()).toEqual(empty);
   });
 
-  test('falls back to the temporary folder, unless other users can write there', async () => {
-    for (const name of ['STATE_DIRECTORY', 'XDG_STATE_HOME', 'HOME']) vi.stubEnv(name, '/dev/null');
-    vi.stubEnv('TMPDIR', folder);
-    const log = vi.fn();
-    const file = newStateFile({}, log);
-    await file.save(state);
-    expect(await file.load()).toMatchObject(state);
-    chmodSync(join(folder, ...readdirSync(folder)), 0o777);
-    expect(await file.load()).toEqual(empty);
-    await file.save(state);
-    await file.save(state);
-    expect(log.mock.calls).toEqual([['warn', 'sticky state not saved', expect.anything()]]);
-  });
+  test.skipIf(lacksModes)(
+    'falls back to the temporary folder, unless other users can write there',
+    async () => {
+      for (const name of ['STATE_DIRECTORY', 'XDG_STATE_HOME', 'HOME']) vi.stubEnv(name, '/dev/null');
+      vi.stubEnv('TMPDIR', folder);
+      const log = vi.fn();
+      const file = newStateFile({}, log);
+      await file.save(state);
+      expect(await file.load()).toMatchObject(state);
+      chmodSync(join(folder, ...readdirSync(folder)), 0o777);
+      expect(await file.load()).toEqual(empty);
+      await file.save(state);
+      await file.save(state);
+      expect(log.mock.calls).toEqual([['warn', 'sticky state not saved', expect.anything()]]);
+    },
+  );
 });

@@ -1,5 +1,6 @@
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
+import { lacks, missingIcmpErrors } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
 import { startUdpProxy } from '../src/index.ts';
@@ -23,20 +24,23 @@ async function ask(client: Socket, port: number, message: string): Promise<strin
   return String((await once(client, 'message'))[0]);
 }
 
-test('each client stays with one server, and a refused first datagram goes to the next', async () => {
-  const [dead, one, other] = [await bound(), await bound(), await bound()];
-  dead.connect(dead.address().port, host); // the system now refuses datagrams from anyone else
-  const { pool, options } = await poolOf(
-    [dead.address().port, await named('a'), await named('b')],
-    {},
-    'udp',
-  );
-  const port = await portOf(startUdpProxy(pool, options));
-  const answers = [];
-  for (const [index, client] of [one, other, other, one].entries())
-    answers.push(await ask(client, port, `${index}`));
-  expect(answers).toEqual(['a0', 'b1', 'b2', 'a3']);
-});
+test.skipIf(lacks(await missingIcmpErrors()))(
+  'each client stays with one server, and a refused first datagram goes to the next',
+  async () => {
+    const [dead, one, other] = [await bound(), await bound(), await bound()];
+    dead.connect(dead.address().port, host); // the system now refuses datagrams from anyone else
+    const { pool, options } = await poolOf(
+      [dead.address().port, await named('a'), await named('b')],
+      {},
+      'udp',
+    );
+    const port = await portOf(startUdpProxy(pool, options));
+    const answers = [];
+    for (const [index, client] of [one, other, other, one].entries())
+      answers.push(await ask(client, port, `${index}`));
+    expect(answers).toEqual(['a0', 'b1', 'b2', 'a3']);
+  },
+);
 
 test('flows are limited, and an idle one makes room', async () => {
   const { pool, options } = await poolOf([await named('a')], {}, 'udp');

@@ -1,4 +1,4 @@
-import { lacks, missingLinux } from '@rserpool/testkit/needs';
+import { lacks, missingAddress } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
 import { expect, test } from 'vitest';
 import { TcpTransport } from '@rserpool/transport';
@@ -86,7 +86,7 @@ test('a full element rejects, its user tries another, and nobody is reported', a
   expect(registrar.engine.statistics.failureReports).toBe(0);
 });
 
-test.skipIf(lacks(missingLinux('127.0.0.3')))(
+test.skipIf(lacks(await missingAddress('127.0.0.3')))(
   'one client cannot hold all sessions of an element',
   async () => {
     const registrar = await startRegistrar({ environment: false });

@@ -1,19 +1,21 @@
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 
+export * from './network-needs.ts';
+
 /**
  * Whether tests must be skipped because the machine lacks something; prints the reason.
  *
  *     test.skipIf(lacks(missingProgram('sipp'), whyNoNetworks()))(...)
  *
  * @param reasons one for each need; undefined where the need is met
- * @throws Error with CI=true on Linux, where every need can be met and a skipped test would pass unseen
+ * @throws Error with TEST_SKIPS=fail, which the scripts of .ci set once they have installed all needs
  */
 export function lacks(...reasons: readonly (string | undefined)[]): boolean {
   const reason = reasons.filter((one) => one !== undefined).join('; ');
   if (reason === '') return false;
-  if (process.env['CI'] === 'true' && process.platform === 'linux')
-    throw new Error(`with CI=true nothing may be skipped: ${reason} (see .ci/packages)`);
+  if (process.env['TEST_SKIPS'] === 'fail')
+    throw new Error(`with TEST_SKIPS=fail nothing may be skipped: ${reason} (see .ci/packages)`);
   console.warn(`skipped: ${reason}`);
   return true;
 }
@@ -26,7 +28,12 @@ export function missingProgram(...names: readonly string[]): string | undefined 
   return missing.length === 0 ? undefined : `not installed: ${missing.join(', ')}`;
 }
 
-/** A reason for `lacks` on other systems. @param what for example "127.0.0.2" or "util-linux" */
+/** A reason for `lacks` if the host does not have this file, such as `/dev/full`. */
+export function missingFile(path: string): string | undefined {
+  return existsSync(path) ? undefined : `this host has no ${path}`;
+}
+
+/** A reason for `lacks` on other systems. @param what for example "/proc" or "util-linux" */
 export function missingLinux(what: string): string | undefined {
   return process.platform === 'linux' ? undefined : `needs Linux, for ${what}`;
 }

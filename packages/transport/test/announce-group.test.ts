@@ -1,12 +1,14 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
-import { lacks, missingLinux } from '@rserpool/testkit/needs';
+import { lacks, missingLoopbackMulticast, missingMulticastBind } from '@rserpool/testkit/needs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { TransportError } from '@rserpool/core';
 import type { AnnounceGroupOptions, DatagramSource } from '../src/udp-multicast/announce-group.ts';
 import { openAnnounceGroup } from '../src/udp-multicast/announce-group.ts';
 import { unusedPort } from './support/unused-port.ts';
+
+const cannotBindGroup = lacks(await missingMulticastBind('239.0.0.50'));
 
 interface Datagram {
   readonly text: string;
@@ -49,62 +51,59 @@ const addresses = process.env['MULTICAST_ADDRESSES']?.split(',') ?? ['127.0.0.1'
 
 for (const on of addresses) {
   const [family, group] = isIP(on) === 4 ? ['IPv4', '239.0.0.50'] : ['IPv6', 'ff02::133'];
-  describe.skipIf(lacks(missingLinux('multicast on loopback')))(
-    `announcements over ${family} on ${on}`,
-    () => {
-      it('reach every member on the port, including the sender, with their source', async () => {
-        const port = await unusedPort();
-        const [first, second] = [
-          await join({ group, port, interfaces: [on] }),
-          await join({ group, port, interfaces: [on] }),
-        ];
-        first.send('from the first');
-        await first.until(1);
-        await second.until(1);
-        second.send('from the second');
-        for (const member of [first, second]) {
-          const received = await member.until(2);
-          expect(received.map(({ text }) => text)).toEqual(['from the first', 'from the second']);
-          for (const { source: from } of received) {
-            expect(isIP(from.address)).toBe(family === 'IPv4' ? 4 : 6);
-            expect(from.port).not.toBe(port);
-          }
-          expect(received[0]?.source.port).not.toBe(received[1]?.source.port);
+  describe.skipIf(lacks(await missingLoopbackMulticast()))(`announcements over ${family} on ${on}`, () => {
+    it('reach every member on the port, including the sender, with their source', async () => {
+      const port = await unusedPort();
+      const [first, second] = [
+        await join({ group, port, interfaces: [on] }),
+        await join({ group, port, interfaces: [on] }),
+      ];
+      first.send('from the first');
+      await first.until(1);
+      await second.until(1);
+      second.send('from the second');
+      for (const member of [first, second]) {
+        const received = await member.until(2);
+        expect(received.map(({ text }) => text)).toEqual(['from the first', 'from the second']);
+        for (const { source: from } of received) {
+          expect(isIP(from.address)).toBe(family === 'IPv4' ? 4 : 6);
+          expect(from.port).not.toBe(port);
         }
-      });
+        expect(received[0]?.source.port).not.toBe(received[1]?.source.port);
+      }
+    });
 
-      it('come from the chosen source port', async () => {
-        const [port, sourcePort] = [await unusedPort(), await unusedPort()];
-        const member = await join({ group, port, interfaces: [on], sourcePort });
-        member.send('x');
-        expect((await member.until(1))[0]?.source.port).toBe(sourcePort);
-      });
+    it('come from the chosen source port', async () => {
+      const [port, sourcePort] = [await unusedPort(), await unusedPort()];
+      const member = await join({ group, port, interfaces: [on], sourcePort });
+      member.send('x');
+      expect((await member.until(1))[0]?.source.port).toBe(sourcePort);
+    });
 
-      it('are not received after leaving', async () => {
+    it('are not received after leaving', async () => {
+      const port = await unusedPort();
+      const [member, gone] = [
+        await join({ group, port, interfaces: [on] }),
+        await join({ group, port, interfaces: [on] }),
+      ];
+      gone.leave();
+      gone.send('dropped');
+      member.send('received');
+      expect((await member.until(1)).map(({ text }) => text)).toEqual(['received']);
+      expect(gone.received).toEqual([]);
+    });
+
+    // On the loopback interface, datagrams always come back.
+    if (on !== '127.0.0.1')
+      it('are not received on this machine without loopback', async () => {
         const port = await unusedPort();
-        const [member, gone] = [
-          await join({ group, port, interfaces: [on] }),
-          await join({ group, port, interfaces: [on] }),
-        ];
-        gone.leave();
-        gone.send('dropped');
+        const member = await join({ group, port, interfaces: [on] });
+        const silent = await join({ group, port, interfaces: [on], loopback: false });
+        silent.send('not looped back');
         member.send('received');
-        expect((await member.until(1)).map(({ text }) => text)).toEqual(['received']);
-        expect(gone.received).toEqual([]);
+        expect((await silent.until(1)).map(({ text }) => text)).toEqual(['received']);
       });
-
-      // On the loopback interface, datagrams always come back.
-      if (on !== '127.0.0.1')
-        it('are not received on this machine without loopback', async () => {
-          const port = await unusedPort();
-          const member = await join({ group, port, interfaces: [on] });
-          const silent = await join({ group, port, interfaces: [on], loopback: false });
-          silent.send('not looped back');
-          member.send('received');
-          expect((await silent.until(1)).map(({ text }) => text)).toEqual(['received']);
-        });
-    },
-  );
+  });
 }
 
 describe('openAnnounceGroup', () => {
@@ -125,7 +124,7 @@ describe('openAnnounceGroup', () => {
     expect(error).toMatchObject({ code });
   });
 
-  it('reports a port that another process uses exclusively', async () => {
+  it.skipIf(cannotBindGroup)('reports a port that another process uses exclusively', async () => {
     const socket = createSocket('udp4').bind(0, '239.0.0.50');
     await once(socket, 'listening');
     const { port } = socket.address();

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { lacks, missingLinux } from '@rserpool/testkit/needs';
+import { lacks, missingFile } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { LogFile } from '../src/log-file.ts';
@@ -17,7 +17,7 @@ test('lines of any language stay whole, also across the size of one write', asyn
   expect(log).not.toHaveBeenCalled();
 });
 
-test.skipIf(lacks(missingLinux('/dev/full')))(
+test.skipIf(lacks(missingFile('/dev/full')))(
   'a full disk is reported under the name of the file',
   async () => {
     const log = vi.fn();

@@ -2,6 +2,7 @@ import { TransportError } from '@rserpool/core';
 import type { Association, AssociationHandler, DownReason, Message } from '@rserpool/core';
 import { SctpSocket, UdpLink } from '@rserpool/sctp';
 import { freePorts } from '@rserpool/testkit';
+import { lacks, missingAddress, missingIcmpErrors } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
 import type { MessageTransport } from '@rserpool/wire';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -10,6 +11,9 @@ import { endpointLimitsOf, protocolParametersOf } from '../src/sctp-udp/sctp-par
 import { SctpUdpTransport } from '../src/sctp-udp/sctp-udp-transport.ts';
 import type { SctpUdpTransportOptions } from '../src/sctp-udp/sctp-udp-transport.ts';
 import { Notes, message } from './support/echo-endpoint.ts';
+
+const hasOneAddress = lacks(await missingAddress('127.0.0.2'));
+const lacksIcmp = lacks(await missingIcmpErrors());
 
 const loopback = { protocol: 'sctp', port: 0, use: 'data-control', addresses: ['127.0.0.1'] } as const;
 const timing = { heartbeatIntervalMs: 50, heartbeatTimeoutMs: 60_000 };
@@ -50,24 +54,27 @@ function connect(transport: SctpUdpTransport, remote: MessageTransport): Notes {
 }
 
 describe('addresses and ports', () => {
-  it('an endpoint has all its addresses, and its associations have those of both sides as soon as they are confirmed', async () => {
-    const server = await listen(transportOf(), { ...loopback, addresses: ['127.0.0.1', '127.0.0.2'] });
-    expect(server.local.addresses).toEqual(['127.0.0.1', '127.0.0.2']);
-    const transport = transportOf({ clientAddresses: ['127.0.0.3', '127.0.0.4'] });
-    const notes = connect(transport, { ...server.local, addresses: ['127.0.0.2'] });
-    expect(notes.association?.remote.addresses).toEqual(['127.0.0.2']); // until the peer has announced the others
-    await notes.until(() => notes.up);
-    const far = server.accepted[0]?.association;
-    for (const [end, side, expected] of [
-      [notes.association, 'remote', ['127.0.0.1', '127.0.0.2']],
-      [notes.association, 'local', ['127.0.0.3', '127.0.0.4']],
-      [far, 'remote', ['127.0.0.3', '127.0.0.4']],
-      [far, 'local', ['127.0.0.1', '127.0.0.2']],
-    ] as const)
-      await until(() => expect([...(end?.[side].addresses ?? [])].sort()).toEqual(expected));
-    expect(far?.unconfirmedAddresses).toEqual([]);
-    expect([far?.remote.port, far?.local.port]).toEqual([notes.association?.local.port, server.local.port]);
-  });
+  it.skipIf(hasOneAddress)(
+    'an endpoint has all its addresses, and its associations have those of both sides as soon as they are confirmed',
+    async () => {
+      const server = await listen(transportOf(), { ...loopback, addresses: ['127.0.0.1', '127.0.0.2'] });
+      expect(server.local.addresses).toEqual(['127.0.0.1', '127.0.0.2']);
+      const transport = transportOf({ clientAddresses: ['127.0.0.3', '127.0.0.4'] });
+      const notes = connect(transport, { ...server.local, addresses: ['127.0.0.2'] });
+      expect(notes.association?.remote.addresses).toEqual(['127.0.0.2']); // until the peer has announced the others
+      await notes.until(() => notes.up);
+      const far = server.accepted[0]?.association;
+      for (const [end, side, expected] of [
+        [notes.association, 'remote', ['127.0.0.1', '127.0.0.2']],
+        [notes.association, 'local', ['127.0.0.3', '127.0.0.4']],
+        [far, 'remote', ['127.0.0.3', '127.0.0.4']],
+        [far, 'local', ['127.0.0.1', '127.0.0.2']],
+      ] as const)
+        await until(() => expect([...(end?.[side].addresses ?? [])].sort()).toEqual(expected));
+      expect(far?.unconfirmedAddresses).toEqual([]);
+      expect([far?.remote.port, far?.local.port]).toEqual([notes.association?.local.port, server.local.port]);
+    },
+  );
 
   it('a wildcard becomes all addresses of this machine, without loopback if there are others', async () => {
     const { local } = await listen(transportOf(), { ...loopback, addresses: ['0.0.0.0'] });
@@ -125,31 +132,34 @@ describe('addresses and ports', () => {
     }
   });
 
-  it('an unused port refuses the association', async () => {
+  it.skipIf(lacksIcmp)('an unused port refuses the association', async () => {
     const notes = connect(transportOf(), { ...loopback, port: 1 });
     expect([await notes.ended(), notes.association?.wasRefused]).toEqual(['unreachable', true]);
   });
 });
 
 describe('the end', () => {
-  it("when a peer restarts, its old association is 'lost', and a new one is accepted", async () => {
-    const server = await listen(transportOf());
-    // If another test got this port after the restart, it would hide that the old peer is gone.
-    const [udpPort = 0] = await freePorts(1);
-    const link = new UdpLink({ addresses: ['127.0.0.1'], udpPort });
-    const port = 5_000;
-    const peer = { host: '127.0.0.1', port: server.local.port, udpPort: server.local.port };
-    const before = await SctpSocket.bind({ link, port });
-    await before.connect(peer);
-    link.close(); // as if killed: the peer is not notified
-    before.abort();
-    const after = await SctpSocket.bind({ addresses: ['127.0.0.1'], udpPort: 0, port });
-    onTestFinished(() => after.abort());
-    await after.connect(peer);
-    const [old, renewed] = server.accepted;
-    expect(await old?.ended()).toBe('lost');
-    expect([renewed?.down, renewed?.association?.remote.port]).toEqual([undefined, port]);
-  });
+  it.skipIf(lacksIcmp)(
+    "when a peer restarts, its old association is 'lost', and a new one is accepted",
+    async () => {
+      const server = await listen(transportOf());
+      // If another test got this port after the restart, it would hide that the old peer is gone.
+      const [udpPort = 0] = await freePorts(1);
+      const link = new UdpLink({ addresses: ['127.0.0.1'], udpPort });
+      const port = 5_000;
+      const peer = { host: '127.0.0.1', port: server.local.port, udpPort: server.local.port };
+      const before = await SctpSocket.bind({ link, port });
+      await before.connect(peer);
+      link.close(); // as if killed: the peer is not notified
+      before.abort();
+      const after = await SctpSocket.bind({ addresses: ['127.0.0.1'], udpPort: 0, port });
+      onTestFinished(() => after.abort());
+      await after.connect(peer);
+      const [old, renewed] = server.accepted;
+      expect(await old?.ended()).toBe('lost');
+      expect([renewed?.down, renewed?.association?.remote.port]).toEqual([undefined, port]);
+    },
+  );
 
   it("a close is 'lost' after closeTimeoutMs if the peer's application does not read", async () => {
     const limits = { maxMessageBytes: 100_000, highWaterBytes: 1_000_000, lowWaterBytes: 1_000 };

@@ -1,8 +1,10 @@
 import { randomBytes } from 'node:crypto';
-import { lacks, missingLinux } from '@rserpool/testkit/needs';
+import { lacks, missingAddress } from '@rserpool/testkit/needs';
 import { describe, expect, it } from 'vitest';
 import { message, withHonest, works } from './support/echo-endpoint.ts';
 import { RawPeer, dataFrame } from './support/raw-peer.ts';
+
+const hasOneAddress = lacks(await missingAddress('127.0.0.3'));
 
 describe('other protocols', () => {
   it('an HTTP request gets an HTTP response with an explanation, and is logged', async () => {
@@ -121,36 +123,30 @@ describe('hostile peers', () => {
     });
   });
 
-  it.skipIf(lacks(missingLinux('127.0.0.3')))(
-    'silent connections from one address cannot keep others out',
-    async () => {
-      const limits = { maxAssociationsPerEndpoint: 100 };
-      await withHonest({ limits, timing: { handshakeTimeoutMs: 60_000 } }, async (echo) => {
-        const silent = Array.from({ length: 200 }, () => new RawPeer(echo.local, '127.0.0.3'));
-        await Promise.all(silent.slice(100).map((peer) => peer.ended()));
-        expect(echo.log[0]?.text).toBe('127.0.0.3 has 90 of 100 connections, and the last 9 are for others');
-        expect(await works(echo.connect())).toBe(true);
-        for (const peer of silent) peer.socket.destroy();
-      });
-    },
-  );
+  it.skipIf(hasOneAddress)('silent connections from one address cannot keep others out', async () => {
+    const limits = { maxAssociationsPerEndpoint: 100 };
+    await withHonest({ limits, timing: { handshakeTimeoutMs: 60_000 } }, async (echo) => {
+      const silent = Array.from({ length: 200 }, () => new RawPeer(echo.local, '127.0.0.3'));
+      await Promise.all(silent.slice(100).map((peer) => peer.ended()));
+      expect(echo.log[0]?.text).toBe('127.0.0.3 has 90 of 100 connections, and the last 9 are for others');
+      expect(await works(echo.connect())).toBe(true);
+      for (const peer of silent) peer.socket.destroy();
+    });
+  });
 
-  it.skipIf(lacks(missingLinux('127.0.0.3')))(
-    'one address cannot fill the memory with parts of messages',
-    async () => {
-      const limits = { maxMessageBytes: 100_000, maxUnfinishedBytes: 550_000 };
-      await withHonest({ limits }, async (echo) => {
-        const message = dataFrame({ payloadProtocolId: 0, streamId: 0, data: new Uint8Array(100_000) });
-        const peers = Array.from({ length: 20 }, () => new RawPeer(echo.local, '127.0.0.3').hello());
-        for (const peer of peers) peer.bytes(message.subarray(0, -1_000));
-        while (peers.filter(({ over }) => over).length < 14)
-          await new Promise((resolve) => setImmediate(resolve));
-        expect(echo.log[0]?.text).toMatch(/^127.0.0.3 has \d+ of 550000 bytes of unfinished messages/);
-        expect(await works(echo.connect())).toBe(true);
-        for (const peer of peers) peer.socket.destroy();
-      });
-    },
-  );
+  it.skipIf(hasOneAddress)('one address cannot fill the memory with parts of messages', async () => {
+    const limits = { maxMessageBytes: 100_000, maxUnfinishedBytes: 550_000 };
+    await withHonest({ limits }, async (echo) => {
+      const message = dataFrame({ payloadProtocolId: 0, streamId: 0, data: new Uint8Array(100_000) });
+      const peers = Array.from({ length: 20 }, () => new RawPeer(echo.local, '127.0.0.3').hello());
+      for (const peer of peers) peer.bytes(message.subarray(0, -1_000));
+      while (peers.filter(({ over }) => over).length < 14)
+        await new Promise((resolve) => setImmediate(resolve));
+      expect(echo.log[0]?.text).toMatch(/^127.0.0.3 has \d+ of 550000 bytes of unfinished messages/);
+      expect(await works(echo.connect())).toBe(true);
+      for (const peer of peers) peer.socket.destroy();
+    });
+  });
 
   it("a peer that does not read: 'aborted' at the limit, with everything handed back", async () => {
     const limits = {

@@ -3,10 +3,13 @@ import { Socket, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { TransportError } from '@rserpool/core';
 import type { MessageTransport } from '@rserpool/wire';
+import { lacks, missingAddress } from '@rserpool/testkit/needs';
 import { describe, expect, it, vi } from 'vitest';
 import { TcpTransport } from '../src/tcp/tcp-transport.ts';
 import { EchoEndpoint, Notes, message, works } from './support/echo-endpoint.ts';
 import { RawPeer, dataFrame } from './support/raw-peer.ts';
+
+const lacksIpv6 = lacks(await missingAddress('::1'));
 
 const at = (address: string, port = 0): MessageTransport => ({
   protocol: 'tcp',
@@ -67,7 +70,7 @@ describe('addresses', () => {
     endpoint.close();
   });
 
-  it('IPv6', async () => {
+  it.skipIf(lacksIpv6)('IPv6', async () => {
     const transport = new TcpTransport();
     const endpoint = await transport.listen(at('::1'), () => new Notes());
     const notes = new Notes();
