@@ -1,7 +1,11 @@
 // Runs before `npm start`, `npm test`, `npm run chat` and `npm run checkout`, so that each is complete in a fresh clone.
+// It is not in a `pre` script, because npm's `ignore-scripts` skips those.
 // Arguments name further folders that have their own lock file.
 import { execSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { checkNode } from '../packages/cli/bin/check-node.js';
+
+checkNode();
 
 const run = (command, cwd) => execSync(command, { cwd, stdio: 'inherit' });
 
