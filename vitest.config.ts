@@ -21,6 +21,13 @@ const workers: Record<Kind, number> = {
   timed: 1, // they watch frames and takeovers within a third of a second
 };
 
+/** Compiled sources stay between runs: in node_modules, or in the folder that the scripts of .ci name. */
+const cacheFolder = process.env['TEST_CACHE_FOLDER'];
+const moduleCache = {
+  fsModuleCache: true,
+  ...(cacheFolder !== undefined && { fsModuleCachePath: join(cacheFolder, 'vitest') }),
+};
+
 interface Selection {
   readonly folders: readonly string[];
   readonly exclude?: readonly string[];
@@ -70,7 +77,7 @@ function project(kind: Kind, { folders, exclude = [], env = {} }: Selection): Pr
       testTimeout: 120_000, // only ends what hangs
       hookTimeout: 120_000, // removing a few node_modules can take over the default 10 s
       ...(kind === 'slow' && slowSettings()),
-      experimental: { fsModuleCache: true }, // compiled sources stay between runs
+      experimental: moduleCache,
     },
   };
 }
@@ -111,6 +118,7 @@ class ReleasesFirst extends BaseSequencer {
 export default defineConfig(({ mode }) => ({
   test: {
     projects: projectsOf(mode),
+    experimental: moduleCache,
     sequence: { sequencer: ReleasesFirst },
     coverage: { include: ['packages/*/src/**/*.ts'] },
   },

@@ -22,9 +22,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The long checks run each night, on request, and for a release's tag. The random search runs only at night,
+        # Two jobs share the gate. The long checks run each night, on request, and for a release's tag. The random search runs only at night,
         # but a tag also gets its step with the old tests of 0.1 and 0.2.
-        script: ${{ fromJSON(github.event_name == 'schedule' && '["run", "long", "search"]' || github.ref_type == 'tag' && '["run", "long", "search peers install old-tests:early"]' || github.event_name == 'workflow_dispatch' && '["run", "long"]' || '["run"]') }}
+        script: ${{ fromJSON(github.event_name == 'schedule' && '["run --part=system", "run --part=other", "long", "search"]' || github.ref_type == 'tag' && '["run --part=system", "run --part=other", "long", "search peers install old-tests:early"]' || github.event_name == 'workflow_dispatch' && '["run --part=system", "run --part=other", "long"]' || '["run --part=system", "run --part=other"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ matrix.script == 'search' && 300 || matrix.script == 'long' && 200 || 40 }}
     # .ci/packages names packages of Debian 12. The tests need root, and privileges for network namespaces and mounts.
@@ -44,6 +44,8 @@ jobs:
           persist-credentials: false
       - name: Trust the checkout, which belongs to the runner's user
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Own the home folder, or Firefox refuses to start as root
+        run: chown root "$HOME"
       - name: Keep downloaded Debian packages, which the image would delete
         run: rm -f /etc/apt/apt.conf.d/docker-clean
       - name: Cache Debian's packages
@@ -79,22 +81,26 @@ jobs:
       - run: bash .ci/${{ matrix.script }}
 
   others:
-    name: npm test on ${{ matrix.os }}
+    name: npm test and npm start on ${{ matrix.os }}
     strategy:
       fail-fast: false
       matrix:
         os: [macos-latest, windows-latest]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
+    defaults:
+      run:
+        working-directory: é x # home folders have accents and spaces
     steps:
-      - name: Keep line ends, which tests compare
-        run: git config --global core.autocrlf false
       - uses: actions/checkout@v5
         with:
+          path: é x
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
           node-version: 22
           cache: npm
-      - run: npm ci --no-audit --no-fund
+          cache-dependency-path: é x/package-lock.json
       - run: npm test
+      - run: npm start -- --duration 20
+        shell: bash # PowerShell can swallow the `--`
