@@ -14,6 +14,7 @@ const third = await builtRelease('1cb8fd47');
 const fourth = await builtRelease('2e7a7749');
 const fifth = await builtRelease('795df2c9');
 const sixth = await builtRelease('a936db05');
+const seventh = await builtRelease('8e584990');
 
 const patient = { timeout: 60_000 };
 
@@ -29,6 +30,13 @@ const origins = [
   { from: '2e7a7749 over TLS', old: fourth, size: 2, compatibility: '', secure: () => credentialsOf(fourth) },
   { from: '795df2c9 over TLS', old: fifth, size: 2, compatibility: '', secure: () => credentialsOf(fifth) },
   { from: 'a936db05 over TLS', old: sixth, size: 2, compatibility: '', secure: () => credentialsOf(sixth) },
+  {
+    from: '8e584990 over TLS',
+    old: seventh,
+    size: 2,
+    compatibility: '',
+    secure: () => credentialsOf(seventh),
+  },
 ];
 
 // Each test keeps up to seven processes busy under the default timeouts, so they run one at a time.

@@ -12,8 +12,16 @@ const repository = fileURLToPath(new URL('../../..', import.meta.url));
 export const cacheFolder = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'rserpool');
 const cache = join(cacheFolder, 'releases');
 
-/** The released commits, oldest first. The first two call themselves 0.1.0; the others are 0.2.0 to 0.5.0. */
-export const releases = ['98d3a0a', '6cb51ea1', '1cb8fd47', '2e7a7749', '795df2c9', 'a936db05'] as const;
+/** The released commits, oldest first. The first two call themselves 0.1.0; the others are 0.2.0 to 0.6.0. */
+export const releases = [
+  '98d3a0a',
+  '6cb51ea1',
+  '1cb8fd47',
+  '2e7a7749',
+  '795df2c9',
+  'a936db05',
+  '8e584990',
+] as const;
 export type Release = (typeof releases)[number];
 
 export interface BuiltRelease {
