@@ -28,6 +28,7 @@ function onlyProgramIn(root: string) {
   return program;
 }
 
+await builtRelease('a936db05'); // here, no timeout applies
 const library = pathToFileURL((await builtRelease(lastRelease)).library).href;
 
 /** The last release, except that a server's default policy is `random`. */
@@ -72,7 +73,7 @@ describe.skipIf(lacks(whyNoNamespaces()))('a changed default', () => {
 
   test.each([
     ['is missing', undefined, 'lacks its second program'],
-    ['relies on the default', printPolicy(), 'has another result than on the last release'],
+    ['relies on the default', printPolicy(), `has another result than on ${version}`],
     ['claims a correction too', claim + printPolicy(), 'cannot claim a correction'],
     ['prints nothing', 'console.log();', 'must print its results'],
     ['fails on both', 'console.log(1); process.exit(1);', 'Command failed'],
@@ -99,11 +100,30 @@ describe.skipIf(lacks(whyNoNamespaces()))('a changed default', () => {
   );
 });
 
+describe.skipIf(lacks(whyNoNamespaces()))('an edited second program of an earlier release', () => {
+  test.each([
+    ['a936db05', lastRelease],
+    [lastRelease, 'a936db05'],
+  ] as const)('fails if it differs from %s, although it agrees with %s', async (differing, agreeing) => {
+    const root = folderWith({
+      'a936db05/version.mjs': '// Corrects 0.5.0: the version.',
+      'a936db05/version.right.mjs': `
+        import { readFileSync } from 'node:fs';
+        console.log(JSON.parse(readFileSync('node_modules/rserpool/package.json')).version);`,
+    });
+    await expect(expectRightUseUnchanged(onlyProgramIn(root), await builtRelease(agreeing))).rejects.toThrow(
+      `has another result than on ${versions[differing].version}`,
+    );
+  });
+});
+
 test.each([
-  ['graceful-close', claim],
-  ['unlisted', '// Corrects 0.4.0: the default.\n'],
-])('the old program %s cannot claim a new correction', (name, source) => {
-  const programs = programsIn(folderWith({ [`795df2c9/${name}.mjs`]: source }));
+  ['795df2c9/graceful-close', claim],
+  ['795df2c9/hedged-steps', '// Corrects 0.5.0: the default.\n'],
+  ['a936db05/other-pool', claim],
+  ['795df2c9/unlisted', '// Corrects 0.4.0: the default.\n'],
+])('the old program %s cannot claim a new correction', (path, source) => {
+  const programs = programsIn(folderWith({ [`${path}.mjs`]: source }));
   expect(programs.flatMap(correctionProblems)).toEqual([
     expect.stringContaining('cannot claim a new correction'),
   ]);

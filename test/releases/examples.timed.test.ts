@@ -1,13 +1,14 @@
-import { builtRelease } from '@rserpool/testkit/releases';
+import { builtRelease, releases } from '@rserpool/testkit/releases';
 import { afterAll, expect, test } from 'vitest';
-import { lastRelease } from './changes/programs.ts';
 import { compileExamples, examplesOf, isTimed } from './examples.ts';
 import { cleanUp, runNode } from './project.ts';
 
 afterAll(cleanUp);
 
-const timed = examplesOf(await builtRelease(lastRelease)).filter((example) => isTimed(lastRelease, example));
+for (const release of releases.slice(releases.indexOf('a936db05'))) {
+  const timed = examplesOf(await builtRelease(release)).filter((example) => isTimed(release, example));
 
-test.each(timed)("the last release's example %s runs", { timeout: 300_000 }, async (example) => {
-  expect(await runNode(await compileExamples(lastRelease), example)).not.toBe('');
-});
+  test.each(timed)(`the example %s of ${release} runs`, { timeout: 300_000 }, async (example) => {
+    expect(await runNode(await compileExamples(release), example)).not.toBe('');
+  });
+}

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { releases } from '@rserpool/testkit/releases';
 import { versions } from '../versions.ts';
 import { finalCorrections } from './final-corrections.ts';
 import { lastRelease, needsSecondProgram, secondProgramOf } from './programs.ts';
@@ -10,12 +11,14 @@ export function correctionProblems(program: Program): string[] {
   const id = `${program.release}/${program.name}`;
   const source = readFileSync(join(program.folder, program.file), 'utf8');
 
-  if (!needsSecondProgram(program)) {
-    const correctsLastRelease = source.includes(`// Corrects ${versions[lastRelease].version}`);
-    const isNewClaim =
-      correctsLastRelease || (source.includes('// Corrects') && !finalCorrections.includes(id));
-    return isNewClaim ? [`${id} cannot claim a new correction. Write a new program in ${lastRelease}/.`] : [];
-  }
+  const correctsAnotherRelease = releases
+    .filter((release) => release !== program.release && needsSecondProgram({ release }))
+    .some((release) => source.includes(`// Corrects ${versions[release].version}`));
+  const isUnlisted =
+    !needsSecondProgram(program) && source.includes('// Corrects') && !finalCorrections.includes(id);
+  if (correctsAnotherRelease || isUnlisted)
+    return [`${id} cannot claim a new correction. Write a new program in ${lastRelease}/.`];
+  if (!needsSecondProgram(program)) return [];
 
   const { folder, file } = secondProgramOf(program);
   if (!existsSync(join(folder, file)))

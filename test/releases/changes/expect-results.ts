@@ -26,13 +26,21 @@ export async function expectRecordedResults(program: Program, tree = current): P
   }
 }
 
-/** Runs a correction's second program on the last release and on this tree. No record or cache stands in for either run. */
+/**
+ * Runs a correction's second program on the corrected release and on this tree. One that is new or edited also runs on the last release.
+ * No record or cache stands in for any run.
+ */
 export async function expectRightUseUnchanged(program: Program, tree = current): Promise<void> {
   const problems = correctionProblems(program);
   expect(problems, problems.join()).toEqual([]);
   const second = secondProgramOf(program);
-  const released = await outputOf(second, { release: lastRelease });
-  expect(released.join('').trim(), `${second.file} must print its results`).not.toBe('');
-  const advice = `${second.file} has another result than on the last release. Make the change an option or a new name`;
-  expect(await outputOf(second, {}, tree), advice).toEqual(released);
+  const baselines = new Set([program.release]);
+  if (!(await isAsReleased(program))) baselines.add(lastRelease);
+  const output = await outputOf(second, {}, tree);
+  for (const release of baselines) {
+    const released = await outputOf(second, { release });
+    expect(released.join('').trim(), `${second.file} must print its results`).not.toBe('');
+    const advice = `${second.file} has another result than on ${labelOf({ release })}. Make the change an option or a new name`;
+    expect(output, advice).toEqual(released);
+  }
 }

@@ -64,7 +64,7 @@ export function programsIn(root: string): Program[] {
 }
 
 /** Every program written for 0.5.0 or later is a correction, and needs a second program. */
-export function needsSecondProgram({ release }: Program): boolean {
+export function needsSecondProgram({ release }: Pick<Program, 'release'>): boolean {
   return releases.indexOf(release) >= releases.indexOf('a936db05');
 }
 
@@ -129,7 +129,13 @@ export async function outputOf(
     [...namespaces, ...shell, process.execPath, program.file, installed.command],
     {
       cwd: project(installed, pathToFileURL(program.folder).href),
-      env: { PATH: process.env['PATH'], HOME: home, TMPDIR: home, RSERPOOL_COMPATIBILITY: compatibility },
+      env: {
+        PATH: process.env['PATH'],
+        NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
+        HOME: home,
+        TMPDIR: home,
+        RSERPOOL_COMPATIBILITY: compatibility,
+      },
       timeout: program.isSlow ? 300_000 : 110_000,
       killSignal: 'SIGKILL',
     },
