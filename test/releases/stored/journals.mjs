@@ -3,9 +3,13 @@
 // node journals.mjs FILE --resume   the same, but with `resume()` for the calls in browser storage
 // The records depend on these names and inputs, so they never change.
 import { readFileSync } from 'node:fs';
-import { CallError, connect, Registrar, serve, silent } from 'rserpool';
-import * as browser from 'rserpool/browser';
-import { handler } from 'rserpool/handler';
+import { Registrar, silent } from 'rserpool';
+
+const usesRpc = import.meta.url.endsWith('?rpc');
+const entry = usesRpc ? 'rserpool/rpc' : 'rserpool';
+const { CallError, connect, serve } = await import(entry);
+const browser = await import(`${entry}/browser`);
+const { handler } = await import(`${entry}/handler`);
 
 const file = process.argv[2];
 const isSaving = file === undefined;
@@ -82,8 +86,12 @@ const options = {
   maxStateBytes: 200_000,
   owner: () => loggedInUser,
 };
-await serve('bank', { charge: (_, call) => call.key }, network);
-await serve('orders', Order, { ...network, ...options, strict: true });
+await serve(
+  'bank',
+  { charge: (_, call) => call.key },
+  { ...network, ...(usesRpc && { methods: ['charge'] }) },
+);
+await serve('orders', Order, { ...network, ...options, ...(!usesRpc && { strict: true }) });
 const bank = connect('bank', network);
 const orders = connect('orders', network);
 const route = handler(Order, { ...options, pool: 'orders' });

@@ -12,6 +12,9 @@ const firstReleases: Readonly<Record<string, Release>> = {
   'step-outcomes': 'a936db05',
   'sticky-state': 'a936db05',
   'policy-settings': 'a936db05',
+  'journals-rpc': '8e584990',
+  'rpc-keys': '8e584990',
+  'wire-additions': '8e584990',
 };
 
 /** Each program, with each release that has its feature. */

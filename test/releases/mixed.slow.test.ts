@@ -1,0 +1,38 @@
+// The protocol additions of 0.6.0 that only an exchange with that release can show. stored/wire-additions.mjs has the others.
+import { builtRelease } from '@rserpool/testkit/releases';
+import { afterAll, describe, expect, test } from 'vitest';
+import { testInterruptedUpload, testPrograms } from '../../packages/pool/test/message-programs.ts';
+import { oldLibrary } from '../../packages/rserpool/test/old-library.ts';
+import { cleanUp, current, project, runNode } from './project.ts';
+
+const release = await builtRelease('8e584990');
+
+afterAll(cleanUp);
+
+test.each([
+  ['this tree', current, release],
+  ['0.6.0', release, current],
+])(
+  '%s learns from the other that a pool has no state, and which limit it has reached',
+  async (_, asking, answering) => {
+    const output = await runNode(project(current, 'mixed'), 'rejections.mjs', asking.root, answering.root);
+    expect(JSON.parse(output)).toEqual({
+      call: 'served',
+      session: 'no-state',
+      secondServer: expect.stringContaining('at most 1 elements in a pool') as unknown,
+    });
+  },
+);
+
+describe.each(['client', 'server'])(
+  'receipts, and cookies on several streams, with a %s of 0.6.0',
+  (side) => {
+    const setting = {
+      transport: { transport: 'sctp-udp' },
+      runs: { numRuns: 20 },
+      [side]: () => oldLibrary('8e584990'),
+    } as const;
+    testPrograms(setting);
+    testInterruptedUpload(setting);
+  },
+);
