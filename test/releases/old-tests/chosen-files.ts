@@ -6,6 +6,7 @@
 // - most files of 795df2c9 whose subject 2e7a7749 already tests. Its `rserpool/calls` fakes timers, which the packed code ignores;
 // - the files of a936db05 that 795df2c9 also has, and those that fake timers or depend on real time;
 // - a936db05's `rserpool/node-listener` and `rserpool/client-hook-overlap`, whose mocks of the log miss the packed code;
+// - the files of 8e584990 that a936db05 also has, except `pool/message-uploads`, and those that fill a heap or make the host fail;
 // - `rserpool/mistakes`, a single snapshot of the wording of all messages, which any better message would fail;
 // - 2e7a7749's `cli/compatibility`, `gateway/agent` and `operations/servers`, which hang or throw when their mocks miss the packed code;
 // - files that need other servers, GNU parallel, several machines or the build of an older release;
@@ -205,6 +206,25 @@ export const chosenFiles: readonly TestFile[] = [
     'rserpool/step-resumes.heavy': 15,
     'rserpool/step-unwinding': 11,
     'rserpool/stream-range': 3,
+  }),
+  ...filesOf('8e584990', {
+    'gateway/other-registrars': 3,
+    'pool/message-programs.heavy': 12,
+    'pool/message-uploads.heavy': 24,
+    'pool/oversized-state': 2,
+    'pool/policy-fields': 19,
+    'pool/rejection-reasons': 35,
+    'rserpool/calls-reused-buffers.heavy': 2,
+    'rserpool/failed-first-use': 2,
+    'rserpool/message-receipts.heavy': 14,
+    'rserpool/other-registrars': 6,
+    'rserpool/rpc-hooks': 29,
+    'rserpool/rpc-options': 64,
+    'rserpool/rpc-pages': 14,
+    'rserpool/rpc-shutdown.slow': 8,
+    'rserpool/rpc-steps': 32,
+    'rserpool/rpc-types.slow': 3,
+    'rserpool/rpc-values': 10,
   }),
 ];
 

@@ -14,6 +14,12 @@ const testPaths = [
   'examples/03-own-policy',
 ];
 
+/** Helpers outside the packages, which the early releases lack. */
+const laterHelpers = ['test/message-programs.ts'];
+
+/** What the tests of types expect in their release's `node_modules`. */
+const compilerPackages = ['typescript', 'typescript-native', '@types', 'valibot', 'zod'];
+
 /** The only old source: tests take the numbers that they expect from it, so today's must not replace it. */
 export const oldExitCodes = 'packages/cli/src/exit-code.ts';
 
@@ -43,14 +49,28 @@ export function installPacked(folder: string): string {
 export function extractTests(project: string, release: string): void {
   const root = join(project, release);
   const archive = `${root}.tar`;
-  run(repository, 'git', 'archive', '--output', archive, release, ...testPaths, oldExitCodes);
+  const helpers = run(repository, 'git', 'ls-tree', '--name-only', release, ...laterHelpers)
+    .split('\n')
+    .filter(Boolean);
+  run(repository, 'git', 'archive', '--output', archive, release, ...testPaths, ...helpers, oldExitCodes);
   mkdirSync(root);
   run(root, 'tar', '-xf', archive);
   const packed = join(project, 'node_modules/rserpool');
   symlinkSync(join(packed, 'bin'), join(root, 'packages/cli/bin'));
   // A test expects this version in a server's description. With a name, the manifest would capture imports of the library.
-  const { version } = JSON.parse(readFileSync(join(packed, 'package.json'), 'utf8')) as { version: string };
-  writeFileSync(join(root, 'packages/rserpool/package.json'), JSON.stringify({ type: 'module', version }));
+  const { version, exports } = JSON.parse(readFileSync(join(packed, 'package.json'), 'utf8')) as {
+    version: string;
+    exports: object;
+  };
+  writeFileSync(
+    join(root, 'packages/rserpool/package.json'),
+    JSON.stringify({ type: 'module', version, exports }),
+  );
+  // The tests of types install that folder as the library.
+  symlinkSync(join(packed, 'types'), join(root, 'packages/rserpool/types'));
+  mkdirSync(join(root, 'node_modules'));
+  for (const name of compilerPackages)
+    symlinkSync(join(repository, 'node_modules', name), join(root, 'node_modules', name));
 }
 
 function run(cwd: string, command: string, ...args: string[]): string {
