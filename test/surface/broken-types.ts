@@ -27,6 +27,30 @@ const samples = `
   export declare function userTest(fakePool: library.Pool<typeof Order>, fakeCall: library.Call): void;
 `;
 
+/** The same for the entry points of `rserpool/rpc`, which releases have since 0.6.0. */
+const rpcSamples = `
+  import * as rpc from 'rserpool/rpc';
+  import * as rpcBrowser from 'rserpool/rpc/browser';
+  import { handler } from 'rserpool/rpc/handler';
+  import { testPool as rpcTest } from 'rserpool/rpc/testing';
+
+  declare class RpcOrder {
+    values: Values;
+    add(input: Values, call: rpc.Call<{ database: string }>): Promise<Values>;
+    clear(): void;
+    lines(from?: number): AsyncGenerator<string>;
+    put(input: { name: string; parts: AsyncIterable<Uint8Array> }): number;
+  }
+  declare const rpcGreeter: { hello(name: string, call: rpc.Call): string };
+
+  export const rpcServe = { withClass: rpc.serve<typeof RpcOrder>, withObject: rpc.serve<typeof rpcGreeter> };
+  export const rpcConnect = { withClass: rpc.connect<typeof RpcOrder>, withObject: rpc.connect<typeof rpcGreeter> };
+  export const rpcHandler = { withClass: handler<typeof RpcOrder>, withObject: handler<typeof rpcGreeter> };
+  export const rpcPage = { withClass: rpcBrowser.connect<typeof RpcOrder>, withObject: rpcBrowser.connect<typeof rpcGreeter> };
+  export const rpcTestPool = rpcTest<typeof RpcOrder>;
+  export declare function rpcUserTest(fakePool: rpc.Pool<typeof RpcOrder>, fakeCall: rpc.Call): void;
+`;
+
 /** The first change in each export of a release that keeps a program from compiling against another work tree. Both must be built. */
 export function brokenTypes(releaseRoot: string, root: string): string[] {
   const samplesIn = (tree: string): string => join(tree, 'packages/rserpool/samples.ts');
@@ -36,9 +60,10 @@ export function brokenTypes(releaseRoot: string, root: string): string[] {
     return isPacked && now !== undefined ? [{ name, old, now }] : []; // the report misses what is gone
   });
   pairs.push({ name: 'samples', old: samplesIn(releaseRoot), now: samplesIn(root) });
+  const source = pairs.some(({ name }) => name === 'rserpool/rpc') ? samples + rpcSamples : samples;
   const program = compile(
     pairs.flatMap(({ old, now }) => [old, now]),
-    new Map([releaseRoot, root].map((tree) => [samplesIn(tree), samples])),
+    new Map([releaseRoot, root].map((tree) => [samplesIn(tree), source])),
   );
   const checker = program.getTypeChecker();
   const comparison = new TypeComparison(checker);

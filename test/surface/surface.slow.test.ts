@@ -164,3 +164,19 @@ test('a changed option of serve, and a narrower input of remote methods, are bre
     ]),
   );
 });
+
+test('a changed type in any entry point of rserpool/rpc is a break', () => {
+  const today = treeWith({
+    'rpc/serve.d.ts': (text) => text.replace('exitAfterDrain?: boolean', 'exitAfterDrain?: string'),
+    'rpc/service-options.d.ts': (text) => text.replace('readAhead?: readonly string[]', 'readAhead?: number'),
+    'rpc/browser-types.d.ts': (text) => text.replace('name?: string', 'name?: number'),
+  });
+  expect(brokenTypes(repository, today)).toEqual(
+    expect.arrayContaining([
+      expect.stringMatching(/^rserpool\/rpc serve\(options\)/),
+      expect.stringMatching(/^rserpool\/rpc\/handler handler\(options\)/),
+      expect.stringMatching(/^rserpool\/rpc\/testing testPool\(options\)/),
+      expect.stringMatching(/^samples rpcPage\.withClass.*\.session\(options\)/),
+    ]),
+  );
+});
