@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
+import { until } from '@rserpool/testkit/until';
 import { afterEach, expect, test } from 'vitest';
 import { type HttpServer, serveHttp, textAnswer } from '../src/http/http-server.ts';
 
@@ -75,7 +76,7 @@ test('idle connections make room for others, even if they send a byte now and th
   }
   for (const socket of waiting) socket.write('a');
   expect((await fetch(`${at.url}/ok`)).status).toBe(200);
-  expect(ended).toBeGreaterThanOrEqual(6);
+  await until(() => expect(ended).toBeGreaterThanOrEqual(6));
 });
 
 test.each([

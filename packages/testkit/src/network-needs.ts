@@ -13,11 +13,6 @@ export function missingAddress(address: string): Promise<string | undefined> {
   return reasonIfFails(`this host does not have the address ${address}`, address, connectToItself);
 }
 
-/** A reason if a socket cannot bind to a multicast address, as on Windows. */
-export function missingMulticastBind(group: string): Promise<string | undefined> {
-  return reasonIfFails('sockets cannot bind to a multicast address', group, () => Promise.resolve());
-}
-
 /** A reason if a datagram to a multicast group does not come back over loopback. */
 export function missingLoopbackMulticast(): Promise<string | undefined> {
   const group = '239.0.0.50';

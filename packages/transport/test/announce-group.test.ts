@@ -1,14 +1,14 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
-import { lacks, missingLoopbackMulticast, missingMulticastBind } from '@rserpool/testkit/needs';
+import { lacks, missingLoopbackMulticast, missingPosix } from '@rserpool/testkit/needs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { TransportError } from '@rserpool/core';
 import type { AnnounceGroupOptions, DatagramSource } from '../src/udp-multicast/announce-group.ts';
 import { openAnnounceGroup } from '../src/udp-multicast/announce-group.ts';
 import { unusedPort } from './support/unused-port.ts';
 
-const cannotBindGroup = lacks(await missingMulticastBind('239.0.0.50'));
+const cannotBindGroup = lacks(missingPosix('sockets that are bound to a multicast group'));
 
 interface Datagram {
   readonly text: string;

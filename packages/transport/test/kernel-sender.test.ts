@@ -1,4 +1,5 @@
 import type { Message } from '@rserpool/core';
+import { lacks, missingPosix } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { defaultTransportLimits } from '../src/limits.ts';
@@ -158,13 +159,16 @@ describe('the sender of a kernel association', () => {
     expect(refusals).toEqual([]);
   });
 
-  it('reports a message that the kernel will never accept', async () => {
-    kernel.refusal = Errno.invalid;
-    sender.start(kernel, 1);
-    sender.add(message(10, 999));
-    await turn();
-    expect(refusals).toEqual(['message of 10 bytes on stream 999: EINVAL']);
-  });
+  it.skipIf(lacks(missingPosix('POSIX error numbers')))(
+    'reports a message that the kernel will never accept',
+    async () => {
+      kernel.refusal = Errno.invalid;
+      sender.start(kernel, 1);
+      sender.add(message(10, 999));
+      await turn();
+      expect(refusals).toEqual(['message of 10 bytes on stream 999: EINVAL']);
+    },
+  );
 
   it('ends the association after all messages', async () => {
     kernel.bufferBytes = 1;
