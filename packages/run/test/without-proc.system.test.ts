@@ -66,11 +66,17 @@ describe.skipIf(lacks(missingProgram('bash', 'ps', 'lsof')))('a job', () => {
 });
 
 test('the listings of macOS and of POSIX give CPU times in hundredths of a second', () => {
-  const listing =
-    '   70 Ss     0:00.07\n   70 U+   125:01.50\n  700 R      0:09.00\n   70 R 1-02:03:04\n   70 Z 0:00.00\n';
+  const listing = `
+     70 Ss     0:00.07 50.0      00:10
+     70 U+   125:01.50  0.0   03:00:00
+    700 R      0:09.00 90.0      00:10
+     70 Z      0:00.00  0.0      00:10
+     70 R   1-02:03:04 50.0 2-04:06:08
+     70 S     00:00:00  6.0      00:10`;
   expect(parseActivity(listing, 70)).toEqual([
     { isActive: false, ticks: 7 },
     { isActive: true, ticks: 750_150 },
     { isActive: true, ticks: 9_378_400 },
+    { isActive: false, ticks: 60 },
   ]);
 });

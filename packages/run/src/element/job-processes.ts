@@ -188,7 +188,7 @@ export class JobProcesses {
       const states = await activityOf(pids, nowMs - sinceMs);
       const ticks = states.reduce((sum, state) => sum + state.ticks, 0);
       const isActive = states.some((state) => state.isActive);
-      // `ps` misses the CPU time of short-lived children, so a process that it finds running counts as work.
+      // `ps` can miss the CPU time of short-lived children, so a process that it finds running counts as work.
       const hasWorked = Math.abs(ticks - work.ticks) >= 20 || (isActive && !hasProcessTable);
       if (hasWorked || hasOutput()) work = { atMs: nowMs, ticks };
       if (job.killAtMs !== undefined) {

@@ -4,9 +4,10 @@ import type { Activity } from './process-table.ts';
 
 const timeoutMs = 30_000;
 
-/** Of each living process; undefined if `ps` fails. The CPU times do not include children that have ended. */
+/** Of each living process; undefined if `ps` fails. Not every system adds the CPU time of children that have ended. */
 export async function activityOfGroup(group: number): Promise<readonly Activity[] | undefined> {
-  const listing = await run('ps', ['-A', '-o', 'pgid=', '-o', 'state=', '-o', 'time=']);
+  const columns = ['pgid', 'state', 'time', 'pcpu', 'etime'].flatMap((name) => ['-o', `${name}=`]);
+  const listing = await run('ps', ['axS', ...columns]);
   return listing === undefined ? undefined : parseActivity(listing, group);
 }
 
@@ -17,14 +18,20 @@ export async function filesWrittenByGroup(group: number): Promise<readonly strin
   return listing === undefined ? 'unknown' : parseWrittenFiles(listing);
 }
 
-/** @param listing has a line for each process, with its group, state and CPU time */
+/** @param listing has a line for each process, with its group, state, CPU time, CPU percentage and age */
 export function parseActivity(listing: string, group: number): readonly Activity[] {
   return listing.split('\n').flatMap((line) => {
-    const [listedGroup, state = '', time = ''] = line.trim().split(/\s+/);
+    const [listedGroup, state = '', time = '', percent = '', age = ''] = line.trim().split(/\s+/);
     if (Number(listedGroup) !== group || state.startsWith('Z')) return [];
     // macOS has U for the uninterruptible wait that other systems call D.
-    return [{ isActive: /^[RDU]/.test(state), ticks: ticksOf(time) }];
+    return [{ isActive: /^[RDU]/.test(state), ticks: cpuTicksOf(time, Number(percent), age) }];
   });
+}
+
+/** Linux's `ps` prints whole seconds, which hide light work. Its percentage is of the process's age, so that supplies the fraction. */
+function cpuTicksOf(time: string, percent: number, age: string): number {
+  const ticks = ticksOf(time);
+  return time.includes('.') ? ticks : Math.max(ticks, Math.round((percent / 100) * ticksOf(age)));
 }
 
 /** @param time `MINUTES:SS.cc` on macOS, and `[DAYS-]HH:MM:SS` in POSIX */
