@@ -12,6 +12,9 @@ export function checkNode() {
   const canLoad = isNode21 ? isNodeAtLeast(21, 7) : isNodeAtLeast(20, 12);
   if (canLoad && isNodeAtLeast(20, 19)) return;
   const wanted = isNode21 ? '22' : '20.19';
-  console.error(`rserpool needs Node ${wanted} or newer, but this is Node ${process.versions.node}.`);
+  const consequence = canLoad ? ', so some commands may fail' : '';
+  console.error(
+    `rserpool needs Node ${wanted} or newer, but this is Node ${process.versions.node}${consequence}.`,
+  );
   if (!canLoad) process.exit(1);
 }
