@@ -22,6 +22,7 @@ it.each<[SessionNotice, number, string]>([
     '00000003 000000ff 0000000100000001',
   ],
   [{ type: 'closing-ack' }, 0x8053, ''],
+  [{ type: 'closing-ack', discardsUnread: true }, 0x8053, '00000001'],
 ])('encodes and decodes %o', (notice, code, hex) => {
   const cause = causeOfNotice(notice);
   expect([cause.code, hexText(cause.data)]).toEqual([code, hex.replaceAll(' ', '')]);

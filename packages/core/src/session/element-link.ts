@@ -21,6 +21,9 @@ export class ElementLink {
   #finalReceipt: SessionReceipt | undefined;
   #announcedEnd: 'closed' | 'aborted' | undefined;
   #messagesSent = 0;
+  /** The value of `messagesSent` after the last request, and after the last answered one. */
+  #requestPosition = 0;
+  #answeredPosition = 0;
   #congested = false;
   #cardTaken = false;
   #offeredToJoin = false;
@@ -90,6 +93,27 @@ export class ElementLink {
     return !this.#congested;
   }
 
+  /** For an element that is ending: further messages wait for the next one instead of becoming undelivered. */
+  hold(): void {
+    this.#congested = true;
+  }
+
+  /** The last message that was sent is a request. */
+  onRequestSent(): void {
+    this.#requestPosition = this.#messagesSent;
+  }
+
+  onRequestAnswered(): void {
+    this.#answeredPosition = this.#requestPosition;
+  }
+
+  /** The number of messages, other than requests, of which neither a receipt nor the reply to a later request says whether they were read. */
+  get unconfirmedCount(): number {
+    if (this.isEnding) return 0;
+    const confirmedCount = Math.max(this.#sent.readCount, this.#answeredPosition);
+    return this.#messagesSent - confirmedCount - (this.#requestPosition > confirmedCount ? 1 : 0);
+  }
+
   writable(): void {
     if (!this.isEnding) this.#congested = false;
   }
@@ -106,7 +130,8 @@ export class ElementLink {
     return isWantedElement(this.#hello, welcome);
   }
 
-  onReceipt(receipt: SessionReceipt): void {
+  /** @param discardsUnread whether the session would only log the messages that the element returns */
+  onReceipt(receipt: SessionReceipt, discardsUnread: boolean): void {
     if (receipt.status === 'open') {
       this.#sent.onReceipt(receipt.readCounts);
       return;
@@ -115,7 +140,7 @@ export class ElementLink {
     if (receipt.status === 'failed') this.#announcedEnd = 'aborted';
     if (receipt.status !== 'closing' || this.#announcedEnd !== undefined) return;
     this.#announcedEnd = 'closed';
-    this.control.send(noticeMessage({ type: 'closing-ack' }));
+    this.control.send(noticeMessage({ type: 'closing-ack', ...(discardsUnread && { discardsUnread }) }));
   }
 
   /** @returns whether this is the element's first business card; a flood of cards must not cause a flood of resolutions */

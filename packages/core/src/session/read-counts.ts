@@ -20,6 +20,10 @@ export class ReadCounts {
     return this.#bytesSinceReceipt >= receiptIntervalBytes;
   }
 
+  get unfinishedCount(): number {
+    return this.#unread.length;
+  }
+
   onReceived(message: Message): void {
     this.#unread.append(message);
   }

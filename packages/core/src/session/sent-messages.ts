@@ -52,6 +52,11 @@ export class SentMessages {
     return this.#isAnswered;
   }
 
+  /** The number of messages that the last receipt covers. */
+  get readCount(): number {
+    return [...this.#readCounts.values()].reduce((sum, count) => sum + count, 0);
+  }
+
   add(message: Message): void {
     this.#kept.append(message);
     this.#release();

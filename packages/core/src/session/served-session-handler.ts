@@ -34,6 +34,12 @@ export interface ServedSessionHandler {
   unreadCount?(): number;
   /** The user resends or reports the unread messages, so the application must not read them. This can come inside a call of the session. */
   onUnreadReturned?(): void;
+  /** Whether the element is shutting down while the application still works on a message. Default: false. */
+  isCutOff?(): boolean;
+  /** A state came too late for the user, which will not resend the messages before it. This can come inside a call of the session. */
+  onStateDropped?(): void;
+  /** A message counts as processed because of its checkpoints, although its last state was dropped. This can come inside a call too. */
+  onJobInterrupted?(): void;
   /** There is room again after `send` returned false. */
   onWritable(): void;
   /** An application message has arrived after `close` or `reject`, and was dropped. */

@@ -5,11 +5,13 @@ import { PayloadProtocol } from '../port/association.ts';
 import type { Association, AssociationHandler, Message, ProgressDirection } from '../port/association.ts';
 import type { DownReason } from '../port/channel.ts';
 import { CloseWatchdog } from './close-watchdog.ts';
+import { ClosingState } from './closing-state.ts';
 import { checkIsNotControl } from './control-channel.ts';
 import type { CookieOrder, OpenedCookie, StateParts } from './cookie-seal.ts';
 import { IssuedCookies } from './issued-cookies.ts';
-import { LateState } from './late-state.ts';
+import type { SavedState } from './message-progress.ts';
 import { joinOffer } from './parted-cookie-format.ts';
+import { ReceiptSender } from './receipt-sender.ts';
 import { sameBytes } from './sealed-cookie-format.ts';
 import type { ServedSessionHandler, StateRefusal } from './served-session-handler.ts';
 import { servedSessionDefaults } from './served-session-options.ts';
@@ -23,14 +25,6 @@ export * from './served-session-options.ts';
 
 /** How this side has ended a session. */
 export type LocalEnd = 'closed' | 'rejected' | 'failed' | 'aborted';
-
-type Phase =
-  | 'open'
-  /** After `beginClose`: the application takes no further messages, and the user waits for the final receipt. */
-  | 'awaits-outcome'
-  /** The association is closing or being aborted. */
-  | 'ending'
-  | 'disconnected';
 
 export type SendCookieResult =
   | 'sent'
@@ -60,14 +54,12 @@ export class ServedSession implements AssociationHandler {
   readonly #watchdog: SilenceWatchdog;
   #echoSeen = false;
   #messageSeen = false;
-  #phase: Phase = 'open';
+  readonly #closing = new ClosingState();
   #localEnd: LocalEnd | undefined;
-  /** Whether the handler has got `onDown`. */
-  #isOver = false;
   #closeWatchdog: CloseWatchdog | undefined;
   readonly #cookies: IssuedCookies;
   #userJoins = false;
-  readonly #lateState = new LateState();
+  readonly #receipts: ReceiptSender;
 
   /**
    * @param handlerOf creates the handler, which may store the session; until the constructor returns it may only call
@@ -93,6 +85,7 @@ export class ServedSession implements AssociationHandler {
       elementId: this.#options.elementId,
     } as const;
     this.#user = new UserLink(association, welcome, controlHandler, controlOptions);
+    this.#receipts = new ReceiptSender(this.#user, () => this.#handler);
     const sessionId = (BigInt(host.randomUint32()) << 32n) | BigInt(host.randomUint32());
     this.#cookies = new IssuedCookies(options.seal, options.poolHandle, sessionId);
     if (businessCard !== undefined) this.sendBusinessCard(businessCard);
@@ -113,7 +106,7 @@ export class ServedSession implements AssociationHandler {
 
   /** Whether the user waits for `finishClose`. */
   get awaitsOutcome(): boolean {
-    return this.#phase === 'awaits-outcome';
+    return this.#closing.awaitsOutcome;
   }
 
   /** Whether this side has begun a graceful close, whatever has become of it. */
@@ -122,7 +115,7 @@ export class ServedSession implements AssociationHandler {
   }
 
   get #ended(): boolean {
-    return this.#phase !== 'open';
+    return this.#closing.name !== 'open';
   }
 
   /** The user's address as this side sees it. */
@@ -146,9 +139,12 @@ export class ServedSession implements AssociationHandler {
    */
   send(message: Message): boolean {
     checkIsNotControl(message);
-    if (!this.#ended) return this.#user.send(message);
-    this.withholdLateState();
-    return true;
+    if (this.#ended) {
+      this.withholdLateState();
+      return true;
+    }
+    this.#receipts.onReplySent();
+    return this.#user.send(message);
   }
 
   /** From now on, what is sent without room waits in this session, and not in the transport, which has a limit. The caller must set its own. */
@@ -170,8 +166,7 @@ export class ServedSession implements AssociationHandler {
    * user may be about to echo a better one.
    */
   sendCookie(state: Uint8Array): SendCookieResult {
-    if (this.awaitsOutcome) this.#lateState.onSaved(this.#cookies.whole(state));
-    return this.#ended ? 'ended' : this.#sendSealed(this.#cookies.whole(state));
+    return this.#save([state], () => this.#cookies.whole(state));
   }
 
   /**
@@ -180,8 +175,7 @@ export class ServedSession implements AssociationHandler {
    * @throws TransportError invalid-argument if cookies are not sealed
    */
   sendParts(parts: StateParts): SendCookieResult {
-    if (this.awaitsOutcome) this.#lateState.onSaved(this.#cookies.parts(parts, false));
-    return this.#ended ? 'ended' : this.#sendSealed(this.#cookies.parts(parts, this.#userJoins));
+    return this.#save(listOf(parts), () => this.#cookies.parts(parts, this.#userJoins && !this.#ended));
   }
 
   /**
@@ -189,7 +183,7 @@ export class ServedSession implements AssociationHandler {
    * @returns 'too-large' if the whole state has to be sent: it was not yet, cannot be sealed, or leaves no room
    */
   sendChange(change: Uint8Array): SendCookieResult {
-    return this.#ended ? 'ended' : this.#sendSealed(this.#cookies.change(change));
+    return this.#ended ? 'ended' : this.#save([change], () => this.#cookies.change(change));
   }
 
   /**
@@ -226,15 +220,11 @@ export class ServedSession implements AssociationHandler {
   /** The application has finished the messages that it has taken. A handler with `unreadCount` calls this before it takes the next one. */
   noteFinished(): void {
     if (!this.#user.wantsReceipts || (this.#ended && !this.awaitsOutcome)) return;
-    const cookie = this.#lateState.take();
-    if (cookie !== undefined) this.#user.sendInOrder({ type: 'cookie', cookie });
-    if (this.#lateState.isUnsent) {
+    if (!this.#receipts.finishMessages()) {
       this.finishClose(); // further messages could not change the user's state either
       return;
     }
-    this.#user.updateReadCounts(this.#handler.unreadCount?.() ?? 0);
-    // The connection may end before the final receipt, and the user then resends all that the last one does not cover.
-    if (this.awaitsOutcome) this.#user.sendEndReceipt('closing');
+    if (this.awaitsOutcome) this.#receipts.sendClosing();
     else this.#user.sendReceiptIfDue();
   }
 
@@ -264,9 +254,15 @@ export class ServedSession implements AssociationHandler {
   beginClose(): void {
     if (!this.#user.wantsReceipts) this.close();
     if (this.#ended) return;
-    this.#endAs('closed');
-    this.#phase = 'awaits-outcome';
-    this.#user.sendEndReceipt('closing', this.#unreadCount);
+    this.#endAs('closed', 'announce');
+    this.#receipts.sendClosing();
+  }
+
+  /** After `beginClose`: returns the queue, so that the application can finish its current message and save its state before `finishClose`. */
+  returnQueue(): void {
+    if (!this.awaitsOutcome) return;
+    this.#receipts.returnQueue();
+    this.#receipts.sendClosing();
   }
 
   /** Tells a user that waits for the outcome which messages were read. */
@@ -277,14 +273,13 @@ export class ServedSession implements AssociationHandler {
 
   /** The application has tried to send a message after its close. The user does not get that, so it gets no later state either. */
   withholdLateState(): void {
-    this.#lateState.onMessageDropped();
+    this.#receipts.onReplyDropped();
   }
 
   /** Ends the session because the application has failed. To the user this is an abort, if possible with a receipt. */
   fail(): void {
     // A receipt behind a full send buffer would delay the failover.
-    const canTell =
-      this.#phase === 'open' ? this.#user.wantsReceipts && !this.#user.isCongested : this.awaitsOutcome;
+    const canTell = this.#ended ? this.awaitsOutcome : this.#user.wantsReceipts && !this.#user.isCongested;
     if (canTell) {
       this.#endAs('failed');
       this.#sendFinalReceipt('failed');
@@ -293,9 +288,10 @@ export class ServedSession implements AssociationHandler {
 
   /** Ends the session at once. To the user this is a failure. */
   abort(): void {
-    if (this.#phase === 'open') this.#localEnd = 'aborted';
-    if (this.awaitsOutcome && this.#isOver) this.#handler.onUnreadReturned?.();
-    if (this.#phase !== 'disconnected') this.#phase = 'ending';
+    if (!this.#ended) this.#localEnd = 'aborted';
+    if (this.awaitsOutcome) this.#receipts.onReceiptsEnded();
+    if (this.#closing.name === 'finishing') this.#receipts.returnQueue();
+    this.#closing.apply('end');
     this.#watchdog.stop();
     this.#association.abort();
   }
@@ -329,9 +325,9 @@ export class ServedSession implements AssociationHandler {
   onProgress(direction: ProgressDirection): void {
     if (direction === 'in' && !this.#messageSeen) this.#watchdog.heard();
     if (direction !== 'out') return;
-    if (!this.#isOver || !this.awaitsOutcome) this.#closeWatchdog?.progressed();
+    if (this.#closing.name !== 'finishing') this.#closeWatchdog?.progressed();
     // A user that does not read acknowledges only in its transport.
-    if (this.awaitsOutcome && this.#association.unreadBytes === 0) this.#reportDown('closed', []);
+    if (this.awaitsOutcome && this.#association.unreadBytes === 0) this.#onCloseAcknowledged();
   }
 
   onEndPending(): void {
@@ -339,38 +335,31 @@ export class ServedSession implements AssociationHandler {
   }
 
   onDown(reason: DownReason, undelivered: readonly Message[]): void {
-    const awaitedOutcome = this.awaitsOutcome;
-    this.#phase = 'disconnected';
+    const { awaitsOutcome: awaitedOutcome, isAcknowledged: wasAcknowledged } = this.#closing;
+    if (!this.#closing.apply('disconnect')) return;
     this.#watchdog.stop();
     this.#closeWatchdog?.stop();
     const handedBack = [...undelivered, ...this.#user.takeBacklog()];
     const messages = handedBack.filter(({ payloadProtocolId }) => payloadProtocolId !== PayloadProtocol.asap);
     // If the user's own close has crossed the receipt or the rejection, it believes that its messages were delivered.
-    const wasUserTold = this.#isOver || messages.length === handedBack.length;
+    const wasUserTold = wasAcknowledged || messages.length === handedBack.length;
     if (this.#localEnd === 'rejected' && reason === 'closed' && !wasUserTold) this.#localEnd = 'closed';
+    if (awaitedOutcome) this.#receipts.onReceiptsEnded();
     // A user that is lost may have died, and then resends nothing.
-    if (awaitedOutcome && wasUserTold && reason !== 'lost') this.#handler.onUnreadReturned?.();
-    this.#reportDown(this.#localEnd === 'failed' ? 'aborted' : reason, messages);
+    if (awaitedOutcome && wasUserTold && reason !== 'lost') this.#receipts.returnQueue();
+    if (!wasAcknowledged) this.#handler.onDown(this.#localEnd === 'failed' ? 'aborted' : reason, messages);
     this.#handler.onDisconnected?.();
   }
 
-  /** For a receipt. Undefined if the unfinished messages count as unread too, since the user lacks their state. */
-  get #unreadCount(): number | undefined {
-    // The handler may not exist yet, but then no user has asked for receipts either.
-    if (!this.#user.wantsReceipts || this.#lateState.isUnsent) return undefined;
-    return this.#handler.unreadCount?.() ?? 0;
-  }
-
-  #reportDown(reason: DownReason, undelivered: readonly Message[]): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+  #onCloseAcknowledged(): void {
+    if (!this.#closing.apply('acknowledge')) return;
     this.#closeWatchdog?.stop();
-    this.#handler.onDown(reason, undelivered);
+    this.#handler.onDown('closed', []);
   }
 
-  #endAs(localEnd: LocalEnd): void {
+  #endAs(localEnd: LocalEnd, event: 'announce' | 'end' = 'end'): void {
     this.#localEnd = localEnd;
-    this.#phase = 'ending';
+    this.#closing.apply(event);
     this.#watchdog.stop();
     this.#association.resume(); // otherwise the user's part of the closing would never be read
     const { host, closeTimeoutMs } = this.#options;
@@ -378,11 +367,11 @@ export class ServedSession implements AssociationHandler {
   }
 
   #sendFinalReceipt(status: 'closed' | 'failed'): void {
-    this.#phase = 'ending';
-    this.#user.sendEndReceipt(status, this.#unreadCount);
+    this.#closing.apply('end');
+    this.#receipts.sendFinal(status);
     this.#user.close();
     this.#closeWatchdog?.progressed();
-    if (this.#user.wantsReceipts) this.#handler.onUnreadReturned?.();
+    this.#receipts.returnQueue();
   }
 
   #onControlMessage(message: AsapMessage): void {
@@ -398,7 +387,10 @@ export class ServedSession implements AssociationHandler {
     if (notice === undefined)
       this.#options.host.log('info', 'user reports an error', { causes: message.causes });
     else if (notice.type === 'hello' && !this.#ended) this.#onHello(notice);
-    else if (notice.type === 'closing-ack' && this.awaitsOutcome) this.#reportDown('closed', []);
+    else if (notice.type === 'closing-ack' && this.awaitsOutcome) {
+      if (notice.discardsUnread === true) this.#receipts.keepQueue();
+      this.#onCloseAcknowledged();
+    }
   }
 
   #onHello(hello: SessionHello): void {
@@ -425,6 +417,7 @@ export class ServedSession implements AssociationHandler {
       const { state, origin, change, parts } = opened;
       if (origin !== undefined)
         this.#cookies.order = { sessionId: origin.sessionId, sequence: origin.sequence };
+      this.#receipts.onRestored(parts === undefined ? [state] : listOf(parts));
       this.#handler.onState(state, origin, change, parts);
       return;
     }
@@ -444,9 +437,17 @@ export class ServedSession implements AssociationHandler {
     return opened;
   }
 
-  #sendSealed(cookie: Uint8Array | undefined): SendCookieResult {
+  /** @param seal returns undefined if the state is too large */
+  #save(state: SavedState, seal: () => Uint8Array | undefined): SendCookieResult {
+    if (this.#ended) {
+      const lateCookie = this.awaitsOutcome ? seal() : undefined;
+      if (lateCookie === undefined) this.#receipts.onStateDropped(state);
+      else this.#receipts.holdCookie(state, lateCookie);
+      return 'ended';
+    }
+    const cookie = seal();
     if (cookie === undefined) return 'too-large';
-    this.#user.sendInOrder({ type: 'cookie', cookie });
+    this.#receipts.sendCookie(state, cookie);
     return 'sent';
   }
 
@@ -458,8 +459,10 @@ export class ServedSession implements AssociationHandler {
   #reject(code: number): void {
     if (this.#ended) return;
     this.#endAs('rejected');
-    this.#user.sendRejection(code, this.#unreadCount);
+    this.#receipts.sendRejection(code);
     this.#user.close();
-    if (this.#user.wantsReceipts) this.#handler.onUnreadReturned?.();
+    this.#receipts.returnQueue();
   }
 }
+
+const listOf = (parts: StateParts): SavedState => [parts.public, parts.immutable, parts.private];

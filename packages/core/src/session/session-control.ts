@@ -11,6 +11,7 @@ import type { SessionEngineOptions } from './session-options.ts';
 
 export interface SessionControlOwner extends Pick<SessionHandler, 'onCookie' | 'onCookieRejected'> {
   isClosing(): boolean;
+  discardsUndelivered(): boolean;
   /** The element has said "try another", or is of another pool. */
   onRejected(link: ElementLink, isWrongPool: boolean): void;
   onFlood(): void;
@@ -97,7 +98,7 @@ export class SessionControl {
     const { host, poolHandle } = this.#options;
     const notices = noticesOf(message);
     for (const notice of notices) {
-      if (notice.type === 'receipt') link.onReceipt(notice);
+      if (notice.type === 'receipt') link.onReceipt(notice, this.#owner.discardsUndelivered());
       if (notice.type !== 'welcome' || link.acceptWelcome(notice)) continue;
       logWrongPool(host, poolHandle, link.connection.element.elementId, notice);
       this.#owner.onRejected(link, true);

@@ -38,6 +38,7 @@ interface Departure {
 }
 
 const nothing: Unprocessed = { messages: [], lostCount: 0 };
+const elementFailures: readonly FailoverReason[] = ['lost', 'aborted', 'silent', 'misbehaved'];
 
 /**
  * The pool user's side of a session with a pool. It uses one element at a time, and another one when that fails. A new
@@ -88,6 +89,7 @@ export class SessionEngine {
     this.#watchdog = new SilenceWatchdog(host, silenceTimeoutMs, () => this.#onSilence());
     this.#control = new SessionControl(this.#options, this.#search, {
       isClosing: () => this.#phase === 'closing',
+      discardsUndelivered: () => this.#discardsUndelivered,
       onCookie: (sizeBytes) => handler.onCookie(sizeBytes),
       onCookieRejected: (reason, sizeBytes) => handler.onCookieRejected(reason, sizeBytes),
       onRejected: (link, isWrongPool) => this.#onRejected(link, isWrongPool),
@@ -134,6 +136,7 @@ export class SessionEngine {
   send(message: Message): SendResult {
     this.#check(message);
     if (this.#phase === 'closing' || this.#phase === 'closed') return 'refused';
+    if (this.#link?.isEnding === true && this.#discardsUndelivered) this.#link.hold();
     if (this.#phase === 'open' && this.#link?.congested === false) {
       const uncongested = this.#transmit(this.#link, message);
       if (!uncongested) this.#wantsWritable = true;
@@ -232,6 +235,11 @@ export class SessionEngine {
     this.#abortLink(this.#link, 'requested', false);
   }
 
+  /** A closing session discards nothing, since the result of its close lists the messages. */
+  get #discardsUndelivered(): boolean {
+    return this.#phase === 'open' && this.#handler.discardsUndelivered?.() === true;
+  }
+
   /** Checks a message before it is queued, while the caller can still get an error. */
   #check(message: Message): void {
     checkMessage(message, this.#options.maxMessageBytes);
@@ -291,6 +299,7 @@ export class SessionEngine {
       this.#handler.onMessage(message);
       return;
     }
+    link.onRequestAnswered();
     this.#flush(link);
     request.onReply(message);
   }
@@ -314,6 +323,9 @@ export class SessionEngine {
     const wasRejected = departure.reason === 'rejected';
     const { messages, lostCount } = link.takeUnprocessed(wasRejected, handedBack);
     const unprocessed = { messages: this.#requests.without(messages), lostCount };
+    const inDoubtCount = link.unconfirmedCount - unprocessed.messages.length;
+    if (inDoubtCount > 0 && elementFailures.includes(departure.reason))
+      this.#handler.onMessagesInDoubt?.(inDoubtCount, departure.reason);
     if (departure.report) selector.reportFailure(poolHandle, link.connection.element.elementId);
     const hasMessagesLeft = unprocessed.messages.length + this.#outbox.length > 0;
     const mayRetry = this.#retriesRejectedClose && this.#end === 'closed' && (wasRejected || link.isEnding);
@@ -410,7 +422,10 @@ export class SessionEngine {
     const isDone = this.#phase === 'closing' && this.#outbox.length === 0;
     if (isDone && !link.isEnding) link.connection.association.close();
     if (this.#phase === 'open' && !link.congested)
-      this.#requests.sendNext((message) => this.#transmit(link, message));
+      this.#requests.sendNext((message) => {
+        this.#transmit(link, message);
+        link.onRequestSent();
+      });
     this.#watch();
   }
 

@@ -87,6 +87,10 @@ export interface SessionHandler {
   onWritable(): void;
   /** The connection has ended, but the failover waits behind messages until the application resumes. */
   onEndPending?(): void;
+  /** Whether nobody would resend the undelivered messages of a failover. This can be asked inside `send`. Default: false. */
+  discardsUndelivered?(): boolean;
+  /** An element has failed with this many messages that it had acknowledged, but not confirmed as read. They are not resent. */
+  onMessagesInDoubt?(count: number, reason: FailoverReason): void;
   /** The last callback. */
   onClosed(event: SessionClosed): void;
 }

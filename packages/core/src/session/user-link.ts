@@ -53,6 +53,11 @@ export class UserLink {
     return this.#isCongested;
   }
 
+  /** The messages that are queued or in progress; 0 unless the user wants receipts. */
+  get unfinishedCount(): number {
+    return this.#readCounts.unfinishedCount;
+  }
+
   get backlogBytes(): number {
     return this.#backlog?.sizeBytes ?? 0;
   }
@@ -94,12 +99,12 @@ export class UserLink {
       this.control.send(noticeMessage(this.#receipt('open')));
   }
 
-  /** @param unreadCount default: all messages that the application has not finished */
-  sendEndReceipt(status: Exclude<SessionReceipt['status'], 'open'>, unreadCount?: number): void {
+  /** @param unreadCount how many of the last messages go back to the user */
+  sendEndReceipt(status: Exclude<SessionReceipt['status'], 'open'>, unreadCount: number): void {
     if (this.#kind !== 'plain') this.sendInOrder(noticeMessage(this.#receipt(status, unreadCount)));
   }
 
-  sendRejection(code: number, unreadCount: number | undefined): void {
+  sendRejection(code: number, unreadCount: number): void {
     const receipts = this.wantsReceipts ? [causeOfNotice(this.#receipt('closed', unreadCount))] : [];
     if (!this.wantsReceipts) this.#sender.setGreeting(undefined); // released clients of calls warn of a welcome
     this.sendInOrder({ type: 'error', causes: [{ code, data: new Uint8Array(0) }, ...receipts] });

@@ -1,5 +1,6 @@
 import { SharedPlaces } from '@rserpool/core';
 import type { Host } from '@rserpool/core';
+import { nextTurn } from '@rserpool/transport';
 import type { ServedSession } from './served-session.ts';
 import { limitClosing } from './session-drain.ts';
 
@@ -43,6 +44,7 @@ export class AcceptedSessions {
     const timers = limitClosing(host, sessions, timeoutMs);
     const closed = Array.from(sessions, async (session) => {
       await session.ended;
+      await nextTurn(); // for a state that is saved right after the loop
       session.finishClose();
       await session.disconnected;
     });

@@ -1,15 +1,20 @@
-import type { CookieSeal } from '@rserpool/core';
+import type { CookieSeal, Host } from '@rserpool/core';
 import { stateKeys } from './state-key-text.ts';
 import { cookieSeal } from './pool-element-options.ts';
 import type { PoolElementOptions } from './pool-element-options.ts';
-import type { Security } from '../security/security.ts';
+import type { Network } from '../network/network.ts';
 
 type Seals = readonly [CookieSeal, ...CookieSeal[]];
 
 /** Protects an element's cookies as its option says, or else with the state key of its credential. @throws RSerPoolError invalid-argument */
-export function elementSeal(cookies: PoolElementOptions['cookies'], security: Security): CookieSeal {
+export function elementSeal(options: PoolElementOptions, { security, host }: Network): CookieSeal {
+  const { cookies, environment, pool } = options;
   if (typeof cookies === 'function') return renewedSeal(cookies, (keys) => [cookieSeal(keys)]);
-  if (cookies !== undefined || security.stateKey === undefined) return cookieSeal(cookies);
+  if (cookies !== undefined) return cookieSeal(cookies);
+  if (security.stateKey === undefined) {
+    const ignoresKey = environment !== false && Boolean(process.env['RSERPOOL_KEY']);
+    return ignoresKey ? plainSealWithWarning(host, pool) : cookieSeal();
+  }
   return renewedSeal(
     () => String(security.stateKey),
     (text) => {
@@ -17,6 +22,22 @@ export function elementSeal(cookies: PoolElementOptions['cookies'], security: Se
       return [first.seal, ...others.map(({ seal }) => seal)];
     },
   );
+}
+
+/** Warns at the first cookie. Using the key instead would refuse the plain cookies of running sessions during a deploy. */
+function plainSealWithWarning(host: Host, pool: string): CookieSeal {
+  const plain = cookieSeal();
+  const text =
+    "RSERPOOL_KEY applies only to RPC, so clients can read and forge this server's state; give it a credential, or the option 'cookies' (--cookie-keys)";
+  let hasWarned = false;
+  return {
+    ...plain,
+    seal(...cookie) {
+      if (!hasWarned) host.log('warn', 'state key ignored', { text, pool });
+      hasWarned = true;
+      return plain.seal(...cookie);
+    },
+  };
 }
 
 /** Follows keys that change, also in open sessions. The first seal seals, and all open. */

@@ -41,6 +41,8 @@ export type * from './served-session-types.ts';
 /** @internal */
 export interface SessionSettings extends ServedSessionOptions {
   readonly processingTimeoutMs?: number;
+  /** Whether the server is sending its clients away. */
+  readonly isDraining?: () => boolean;
 }
 
 /** After the server's close, the client waits at most this long beyond the event 'end' to learn whether `serve` throws. */
@@ -320,6 +322,11 @@ export class ServedSession
       : this.#down.promise;
   }
 
+  /** After `close`: ends the loop after its current message, if the client takes the others back. @internal */
+  returnQueue(): void {
+    this.#engine.returnQueue();
+  }
+
   /** After `close`: returns the unread messages to a client that waits for them, and lets it move on. @internal */
   finishClose(): void {
     this.#engine.finishClose();
@@ -404,6 +411,9 @@ export class ServedSession
       },
       unreadCount: () => this.#inbox.unreadCount,
       onUnreadReturned: () => this.#dropUnread(),
+      isCutOff: () => this.#isServing && this.#inbox.hasOpenLoop && this.#options.isDraining?.() === true,
+      onJobInterrupted: () => this.#log.jobInterrupted(),
+      onStateDropped: () => this.#log.stateNotDelivered(),
       onMessageDropped: () => {
         this.#droppedCount++;
       },

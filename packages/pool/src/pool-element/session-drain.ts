@@ -6,13 +6,19 @@ import { deferred, spread, waitAtMost } from '../waiting.ts';
 /** The part of a drain's time in which work may finish. The rest is for closing and deregistering. */
 export const workShare = 0.8;
 
-/** After this part of the time, sessions return their unread messages to their clients, so that the rest suffices to tell them. */
+/** After this part of the time, sessions return their unread messages to their clients, which ends their loops. */
 const readingShare = 0.9;
+
+/** After this part, a message that is still in progress is cut off, so that the rest suffices to tell the client. */
+const finishingShare = 0.95;
 
 /** Ends sessions that are closing within a time. */
 export function limitClosing(host: Host, sessions: Iterable<ServedSession>, timeoutMs: number): Timer[] {
   return [
     host.setTimer(readingShare * timeoutMs, () => {
+      for (const session of sessions) session.returnQueue();
+    }),
+    host.setTimer(finishingShare * timeoutMs, () => {
       for (const session of sessions) session.finishClose();
     }),
     host.setTimer(timeoutMs, () => {

@@ -39,6 +39,18 @@ export class SessionLog {
     if (count > 0) this.write(level, 'messages not delivered', text);
   }
 
+  stateNotDelivered(): void {
+    const text =
+      "a state did not reach the client, because it was saved too long after the server's close, or a reply was dropped; the next server continues from an earlier state. Save after each message, and give 'drain' and 'processingTimeoutMs' more time";
+    this.#warnOnce('state not delivered', text);
+  }
+
+  jobInterrupted(): void {
+    const text =
+      "the session was closed during a message that has saved several states; the next server must resume from the last delivered one, since it gets the message again only if that was a 'request'";
+    this.#warnOnce('job interrupted', text);
+  }
+
   workUnfinished(): void {
     const text =
       "the drain has ended before 'serve' returned; its work is lost if the process exits first, so raise the drain's timeout or 'processingTimeoutMs'; if 'serve' itself awaits the drain, remove that 'await'";

@@ -111,6 +111,8 @@ export class Session
   #layer: SessionHandler | undefined;
   /** Called before the event 'close'. It is not a listener, since the application can remove those. @internal */
   onClose: (() => void) | undefined;
+  /** False for our own protocols that repeat what a failed server has not answered. @internal */
+  warnsOfDoubt = true;
 
   /** Use {@link PoolUser.openSession}. @internal */
   constructor(
@@ -331,6 +333,9 @@ export class Session
       onEndPending: () => {
         if (this.#layer === undefined) this.#inbox.liftBackpressure();
       },
+      // The event 'failover' lists the messages too, so its listener may resend them.
+      discardsUndelivered: () => this.#logsUndelivered && this.listenerCount('failover') === 0,
+      onMessagesInDoubt: (count, reason) => this.#warnOfDoubt(count, reason),
       onFailover: (event) => {
         resumed = deferred();
         void waitFor(this.#host, resumed.promise, {
@@ -365,16 +370,25 @@ export class Session
     };
   }
 
+  get #logsUndelivered(): boolean {
+    return this.#hasSent && this.#options.resend !== true && this.listenerCount('disconnect') === 0;
+  }
+
+  #warnOfDoubt(count: number, reason: FailoverReason): void {
+    if (!this.#hasSent || !this.warnsOfDoubt) return;
+    const text = `the server failed (${reason}) without confirming ${count} of this session's messages; they are not resent, so any that it had not processed or saved in its state are lost`;
+    this.#host.log('warn', 'messages may be lost', { text, count, for: this.#attempts.what });
+  }
+
   #onFailover(event: FailoverStarted): void {
     const { reason, undelivered } = event;
     this.#lastDeparture = reason;
-    const isLossHandled = this.#options.resend === true || this.listenerCount('disconnect') > 0;
     if (reason === 'aborted' && this.#hasSent)
       this.#warn(
         'an element aborted a session',
         'the server may not have processed all messages; resend those that it has not answered',
       );
-    else if (undelivered.length > 0 && this.#hasSent && !isLossHandled) {
+    else if (undelivered.length > 0 && this.#logsUndelivered) {
       const text = `the session left its server (${reason}), which had not taken ${undelivered.length} of its messages`;
       this.#warn('messages not delivered', `${text}; set 'resend', or listen for 'disconnect'`);
     }

@@ -72,6 +72,7 @@ export class ElementSession {
       this.reason ??= reason;
       session.abort();
     });
+    session.warnsOfDoubt = false;
     session.awaitReply(true);
     this.#countSilence();
   }

@@ -58,6 +58,7 @@ export class Inbox<Message extends { readonly data: Uint8Array }> {
   #events: { readonly position: number; readonly event: OrderedEvent }[] = [];
   #cancelTimeout: (() => void) | undefined;
   #readerState: ReaderState = 'idle';
+  #hasOpenLoop = false;
   #receivedCount = 0;
   /** What has arrived since the queue became full; undefined while it has room. */
   #excessBytes: number | undefined;
@@ -85,6 +86,11 @@ export class Inbox<Message extends { readonly data: Uint8Array }> {
 
   get isReading(): boolean {
     return this.#readerState === 'reading';
+  }
+
+  /** Whether a loop has asked for a message, and has not been left early. Unlike `isReading`, this outlasts a timeout. */
+  get hasOpenLoop(): boolean {
+    return this.#hasOpenLoop;
   }
 
   push(message: Message): void {
@@ -166,6 +172,7 @@ export class Inbox<Message extends { readonly data: Uint8Array }> {
 
   #readerMoved(state: ReaderState, timeoutMs: number): void {
     this.#readerState = state;
+    this.#hasOpenLoop = state === 'reading';
     if (this.#events.length === 0) return;
     this.#emitEventsUpTo(this.readCount);
     this.#restartTimeout(timeoutMs);

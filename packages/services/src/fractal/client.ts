@@ -38,6 +38,7 @@ export async function computeFractal(
 ): Promise<FractalPicture> {
   const { pool = fractalPool, onSession, onPoints, ...sessionOptions } = options;
   const session = await user.openSession(pool, { silenceTimeoutMs: 5_000, ...sessionOptions });
+  session.warnsOfDoubt = false;
   const picture = new FractalPicture(parameters);
   const request = encodeFractal({ type: 'parameter', ...parameters });
   const ask = (): void => {

@@ -100,6 +100,7 @@ export class PingPongClient extends EventEmitter<PingPongClientEvents> {
   }
 
   #follow(session: Session): void {
+    session.warnsOfDoubt = false;
     this.#elementId = session.state.element?.elementId ?? 0;
     session.on('disconnect', ({ from, reason }) => this.emit('disconnect', from.elementId, reason));
     session.on('failover', ({ from, to, reason, tookMs }) => {

@@ -36,11 +36,18 @@ export interface SessionReceipt {
   readonly readCounts: ReadonlyMap<number, number>;
 }
 
-/** `closing-ack` answers a receipt with the status 'closing'. */
-export type SessionNotice = SessionHello | SessionWelcome | SessionReceipt | { readonly type: 'closing-ack' };
+/** The pool user answers a receipt with the status 'closing'. */
+interface ClosingAck {
+  readonly type: 'closing-ack';
+  /** The user neither resends unread messages nor passes them to its application, so the element should keep them. */
+  readonly discardsUnread?: true;
+}
+
+export type SessionNotice = SessionHello | SessionWelcome | SessionReceipt | ClosingAck;
 
 const causeCodes = { hello: 0x8050, welcome: 0x8051, receipt: 0x8052, 'closing-ack': 0x8053 } as const;
 const wantsReceiptsFlag = 1;
+const discardsUnreadFlag = 1;
 const readCountBytes = 12;
 
 export function causeOfNotice(notice: SessionNotice): ErrorCause {
@@ -57,7 +64,7 @@ export function causeOfNotice(notice: SessionNotice): ErrorCause {
       writer.u32(streamId);
       writer.u64(BigInt(count));
     }
-  }
+  } else if (notice.discardsUnread === true) writer.u32(discardsUnreadFlag);
   return { code: causeCodes[notice.type], data: writer.finish() };
 }
 
@@ -79,8 +86,10 @@ function readNotice(code: number, reader: ByteReader): SessionNotice | undefined
       return { type: 'welcome', ...readNames(reader) };
     case causeCodes.receipt:
       return readReceipt(reader);
-    case causeCodes['closing-ack']:
-      return { type: 'closing-ack' };
+    case causeCodes['closing-ack']: {
+      const flags = reader.remaining >= 4 ? reader.u32() : 0;
+      return { type: 'closing-ack', ...((flags & discardsUnreadFlag) !== 0 && { discardsUnread: true }) };
+    }
     default:
       return undefined;
   }
