@@ -21,7 +21,13 @@ if (registrarAddress === undefined) await listen();
 else {
   const keys = new Map([[1, Buffer.from(process.env['COOKIE_KEY'] ?? '', 'hex')]]);
   const options = { registrars: [registrarAddress], elementId: Number(elementId) };
-  await PoolElement.register({ ...options, pool: 'Media', cookies: { keys, sealingKeyId: 1 }, serve });
+  const server = await PoolElement.register({
+    ...options,
+    pool: 'Media',
+    cookies: { keys, sealingKeyId: 1 },
+    serve,
+  });
+  process.once('SIGTERM', () => void server.drain().then(() => process.exit())); // a PoolElement handles no signals itself
   process.once('disconnect', () => process.exit());
   process.send?.('serving');
 }
