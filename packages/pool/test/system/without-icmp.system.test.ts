@@ -4,12 +4,13 @@ import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
 
 // No timeout can end the connection before the test's own limit.
-const start = `import { PoolElement, PoolUser } from '${new URL('../../dist/index.js', import.meta.url).href}';
+const start = `import { PoolElement, PoolUser, Registrar } from '${new URL('../../dist/index.js', import.meta.url).href}';
   const options = { registrars: ['10.9.0.1'], timing: { heartbeatIntervalMs: 300_000, heartbeatTimeoutMs: 900_000 } };`;
 const server = `const serve = async (session) => { for await (const message of session); };
-  await PoolElement.register({ ...options, pool: 'Pool', serve });
+  await Registrar.start({ asap: '10.9.0.1' });
+  await PoolElement.register({ ...options, pool: 'Pool', serve, timeoutMs: 300_000 });
   console.log('serving');`;
-const client = `const session = await new PoolUser(options).openSession('Pool');
+const client = `const session = await new PoolUser(options).openSession('Pool', { timeoutMs: 300_000 });
   session.on('disconnect', ({ reason }) => console.log(reason));`;
 
 test.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'ss')))(
@@ -28,7 +29,6 @@ test.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'ss')))(
       child.stdout?.on('data', (line) => (output += String(line)));
       return child;
     };
-    host.run('registrar', '--asap', host.address);
     const serving = run(server);
     await until(() => expect(output).toBe('serving\n'));
     const { pid } = run(client);
