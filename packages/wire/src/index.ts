@@ -58,6 +58,7 @@ export type { EndpointUnreachable } from './asap/endpoint-unreachable.ts';
 export type { HandleResolution, HandleResolutionResponse } from './asap/handle-resolution.ts';
 export type { Registration, RegistrationResponse } from './asap/registration.ts';
 export type { ServerAnnounce } from './asap/server-announce.ts';
+export * from './asap/commit-notice.ts';
 export * from './asap/session-notice.ts';
 export type { DrainRequest } from './enrp/drain-request.ts';
 export type { EnrpError } from './enrp/enrp-error.ts';

@@ -1,4 +1,4 @@
-import type { PoolElementParameter, PoolHandle } from '@rserpool/wire';
+import type { BusinessCard, PoolElementParameter, PoolHandle } from '@rserpool/wire';
 import type { Host, Timer } from '../port/host.ts';
 import { backOffMs, withJitterMs } from '../timer/back-off.ts';
 import { ConnectionAttempts } from './connection-attempts.ts';
@@ -139,9 +139,15 @@ export class ElementSearch {
     this.#avoided.set(elementId, this.#options.host.nowMs());
   }
 
-  /** Tries these elements first, in this order: those of a business card (RFC 5352 section 3.9, BC2). */
-  prefer(elements: readonly PoolElementParameter[]): void {
-    if (this.#options.selector.ignoresRecommendations !== true) this.#preferred = elements;
+  /** Tries a card's elements first, in their order (RFC 5352 section 3.9, BC1 and BC2). @returns false for a card of another pool */
+  followBusinessCard({ poolHandle, elements }: BusinessCard): boolean {
+    const { host, selector } = this.#options;
+    if (poolHandle !== this.#options.poolHandle) {
+      host.log('warn', 'business card of another pool', { poolHandle });
+      return false;
+    }
+    if (selector.ignoresRecommendations !== true) this.#preferred = elements;
+    return true;
   }
 
   /** Identifiers of the elements to try first, in order. */

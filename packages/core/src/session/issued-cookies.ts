@@ -1,4 +1,5 @@
 import type { PoolHandle } from '@rserpool/wire';
+import type { Host } from '../port/host.ts';
 import { TransportError } from '../port/transport-error.ts';
 import { ChangeBudget } from './change-budget.ts';
 import { maxCookieBytes } from './cookie-seal.ts';
@@ -14,6 +15,10 @@ interface Whole {
   readonly parts: Omit<StateParts, 'public'> | undefined;
 }
 
+export function randomSessionId(host: Host): bigint {
+  return (BigInt(host.randomUint32()) << 32n) | BigInt(host.randomUint32());
+}
+
 /** Seals the cookies that an element sends in one session. Each method returns undefined if its cookie would not fit. */
 export class IssuedCookies {
   /** Of the last cookie that was sealed or restored. */
@@ -27,6 +32,11 @@ export class IssuedCookies {
     this.#seal = seal;
     this.#poolHandle = poolHandle;
     this.order = { sessionId, sequence: 0 };
+  }
+
+  /** Continues the numbering of a restored cookie, if that has one. */
+  continueAfter(origin: CookieOrder | undefined): void {
+    if (origin !== undefined) this.order = { sessionId: origin.sessionId, sequence: origin.sequence };
   }
 
   whole(state: Uint8Array): Uint8Array | undefined {

@@ -66,6 +66,15 @@ export class Outbox {
     return message;
   }
 
+  /** @returns false if the message is not in the outbox */
+  remove(message: Message): boolean {
+    const index = this.#messages.indexOf(message, this.#first);
+    if (index < 0) return false;
+    this.#messages.splice(index, 1);
+    this.#sizeBytes -= message.data.length;
+    return true;
+  }
+
   /** Removes and returns all messages. */
   takeAll(): readonly Message[] {
     const messages = this.toArray();

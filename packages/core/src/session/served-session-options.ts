@@ -43,3 +43,7 @@ export const servedSessionDefaults = {
   closeTimeoutMs: 5_000,
   idleTimeoutMs: Infinity,
 } as const;
+
+/** The options with their defaults. */
+export type ServedSessionSettings = ServedSessionOptions &
+  Required<Pick<ServedSessionOptions, keyof typeof servedSessionDefaults>>;

@@ -1,27 +1,29 @@
 import type { AsapError, AsapMessage, PoolElementParameter, SessionHello } from '@rserpool/wire';
-import { CauseCode, poolHandleText } from '@rserpool/wire';
-import { elementWithoutLoopback, isFromThisMachine } from '../access/loopback.ts';
+import { CauseCode } from '@rserpool/wire';
 import { PayloadProtocol } from '../port/association.ts';
 import type { Association, AssociationHandler, Message, ProgressDirection } from '../port/association.ts';
 import type { DownReason } from '../port/channel.ts';
+import { businessCardFor } from './business-card.ts';
 import { CloseWatchdog } from './close-watchdog.ts';
 import { ClosingState } from './closing-state.ts';
 import { checkIsNotControl } from './control-channel.ts';
-import type { CookieOrder, OpenedCookie, StateParts } from './cookie-seal.ts';
-import { IssuedCookies } from './issued-cookies.ts';
+import type { CookieOrder, StateParts } from './cookie-seal.ts';
+import { logRefusedCookie, openEchoedCookie } from './echoed-cookie.ts';
+import { IssuedCookies, randomSessionId } from './issued-cookies.ts';
 import type { SavedState } from './message-progress.ts';
 import { joinOffer } from './parted-cookie-format.ts';
 import { ReceiptSender } from './receipt-sender.ts';
 import { sameBytes } from './sealed-cookie-format.ts';
-import type { ServedSessionHandler, StateRefusal } from './served-session-handler.ts';
+import type { ServedSessionHandler } from './served-session-handler.ts';
 import { servedSessionDefaults } from './served-session-options.ts';
-import type { ServedSessionOptions } from './served-session-options.ts';
-import { noticesOf } from './session-notices.ts';
+import type { ServedSessionOptions, ServedSessionSettings } from './served-session-options.ts';
+import { logWrongClient, noticesOf } from './session-notices.ts';
 import { SilenceWatchdog } from './silence-watchdog.ts';
 import { UserLink } from './user-link.ts';
 
 export type * from './served-session-handler.ts';
-export * from './served-session-options.ts';
+export { servedSessionDefaults };
+export type { ServedSessionOptions };
 
 /** How this side has ended a session. */
 export type LocalEnd = 'closed' | 'rejected' | 'failed' | 'aborted';
@@ -46,8 +48,7 @@ export type SendCookieResult =
  */
 export class ServedSession implements AssociationHandler {
   readonly #association: Association;
-  readonly #options: ServedSessionOptions &
-    Required<Pick<ServedSessionOptions, keyof typeof servedSessionDefaults>>;
+  readonly #options: ServedSessionSettings;
   readonly #user: UserLink;
   readonly #handler: ServedSessionHandler;
   /** Runs until the user has sent something. */
@@ -86,8 +87,7 @@ export class ServedSession implements AssociationHandler {
     } as const;
     this.#user = new UserLink(association, welcome, controlHandler, controlOptions);
     this.#receipts = new ReceiptSender(this.#user, () => this.#handler);
-    const sessionId = (BigInt(host.randomUint32()) << 32n) | BigInt(host.randomUint32());
-    this.#cookies = new IssuedCookies(options.seal, options.poolHandle, sessionId);
+    this.#cookies = new IssuedCookies(options.seal, options.poolHandle, randomSessionId(host));
     if (businessCard !== undefined) this.sendBusinessCard(businessCard);
     this.#watchdog = new SilenceWatchdog(host, idleTimeoutMs, () => this.#userIdle());
     this.#watchdog.start();
@@ -192,11 +192,8 @@ export class ServedSession implements AssociationHandler {
    * @throws WireEncodeError if it does not fit into a message
    */
   sendBusinessCard(recommended: readonly PoolElementParameter[]): void {
-    const elements = isFromThisMachine(this.#association)
-      ? recommended
-      : recommended.flatMap((element) => elementWithoutLoopback(element) ?? []);
-    if (this.#ended || elements.length === 0) return;
-    this.#user.control.send({ type: 'business-card', poolHandle: this.#options.poolHandle, elements });
+    const card = businessCardFor(this.#association, this.#options.poolHandle, recommended);
+    if (card !== undefined && !this.#ended) this.#user.control.send(card);
   }
 
   /**
@@ -395,8 +392,7 @@ export class ServedSession implements AssociationHandler {
 
   #onHello(hello: SessionHello): void {
     if (this.#user.acceptHello(hello)) return;
-    const text = `a client of pool '${poolHandleText(hello.poolHandle)}' was rejected; a server of that pool probably had this address before`;
-    this.#options.host.log('warn', 'client of another pool', { text, peer: this.remote });
+    logWrongClient(this.#options.host, hello, this.remote);
     this.reject();
   }
 
@@ -406,7 +402,7 @@ export class ServedSession implements AssociationHandler {
     this.#watchdog.stop();
     let opened;
     try {
-      opened = this.#messageSeen ? ('late' as const) : this.#open(cookie);
+      opened = this.#messageSeen ? ('late' as const) : openEchoedCookie(cookie, this.#options);
     } catch (thrown) {
       if (this.#handler.onSealFailed === undefined) throw thrown;
       this.abort();
@@ -415,26 +411,15 @@ export class ServedSession implements AssociationHandler {
     }
     if (typeof opened !== 'string') {
       const { state, origin, change, parts } = opened;
-      if (origin !== undefined)
-        this.#cookies.order = { sessionId: origin.sessionId, sequence: origin.sequence };
+      this.#cookies.continueAfter(origin);
       this.#receipts.onRestored(parts === undefined ? [state] : listOf(parts));
       this.#handler.onState(state, origin, change, parts);
       return;
     }
     const { host, refusedCookie } = this.#options;
-    const text = `a client's state was not restored (${opened}); check that all servers have the same state keys, and that 'maxAgeMs' is long enough`;
-    host.log('warn', 'state cookie refused', { text, peer: this.remote, reason: opened });
+    logRefusedCookie(host, opened, this.remote);
     this.#handler.onStateRefused(opened);
     if (refusedCookie === 'reject') this.#reject(CauseCode.securityRejection);
-  }
-
-  #open(cookie: Uint8Array): Extract<OpenedCookie, { ok: true }> | StateRefusal {
-    const { seal, poolHandle, history, maxCookieBytes: maxBytes } = this.#options;
-    if (cookie.length > maxBytes) return 'too-large';
-    const opened = seal.open(cookie, poolHandle);
-    if (!opened.ok) return opened.reason;
-    if (opened.origin !== undefined && history?.accept(opened.origin) === false) return 'stale';
-    return opened;
   }
 
   /** @param seal returns undefined if the state is too large */

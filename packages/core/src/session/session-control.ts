@@ -1,4 +1,4 @@
-import type { AsapError, AsapMessage, BusinessCard } from '@rserpool/wire';
+import type { AsapError, AsapMessage, BusinessCard, SessionWelcome } from '@rserpool/wire';
 import { asapMessages } from '@rserpool/wire';
 import { ControlChannel } from './control-channel.ts';
 import { CookieStore } from './cookie-store.ts';
@@ -6,7 +6,7 @@ import type { ElementConnection } from './element-connection.ts';
 import { ElementLink } from './element-link.ts';
 import type { ElementSearch } from './element-search.ts';
 import type { SessionHandler } from './session-handler.ts';
-import { isRejection, logWrongPool, noticesOf } from './session-notices.ts';
+import { helloFor, isRejection, logWrongPool, noticesOf } from './session-notices.ts';
 import type { SessionEngineOptions } from './session-options.ts';
 
 export interface SessionControlOwner extends Pick<SessionHandler, 'onCookie' | 'onCookieRejected'> {
@@ -14,6 +14,7 @@ export interface SessionControlOwner extends Pick<SessionHandler, 'onCookie' | '
   discardsUndelivered(): boolean;
   /** The element has said "try another", or is of another pool. */
   onRejected(link: ElementLink, isWrongPool: boolean): void;
+  onCommitsRequired(): void;
   onFlood(): void;
 }
 
@@ -50,9 +51,7 @@ export class SessionControl {
     if (!link.hasControlChannel) return false;
     const { poolHandle, usesNotices } = this.#options;
     const { elementId } = link.connection.element;
-    const recommendedId = this.#search.preferred.includes(elementId) ? elementId : 0;
-    if (usesNotices)
-      link.sayHello({ type: 'hello', poolHandle, elementId: recommendedId, wantsReceipts: true });
+    if (usesNotices) link.sayHello(helloFor(poolHandle, elementId, this.#search.preferred));
     const { cookie } = this.cookies;
     if (cookie === undefined) return false;
     link.echoCookie(cookie);
@@ -83,25 +82,28 @@ export class SessionControl {
     this.#owner.onCookieRejected(reason, sizeBytes);
   }
 
-  /** Uses the elements of a business card for the next failover (RFC 5352 section 3.9, BC1 and BC2). */
-  #onBusinessCard(link: ElementLink, { poolHandle, elements }: BusinessCard): void {
-    const { host, selector } = this.#options;
-    if (poolHandle !== this.#options.poolHandle) {
-      host.log('warn', 'business card of another pool', { poolHandle });
-      return;
+  #onBusinessCard(link: ElementLink, card: BusinessCard): void {
+    if (this.#search.followBusinessCard(card) && link.acceptBusinessCard())
+      this.#options.selector.prepare(card.poolHandle);
+  }
+
+  #onWelcome(link: ElementLink, welcome: SessionWelcome): void {
+    const { host, poolHandle } = this.#options;
+    if (!link.acceptWelcome(welcome)) {
+      logWrongPool(host, poolHandle, link.connection.element.elementId, welcome);
+      this.#owner.onRejected(link, true);
+    } else if (welcome.commits === true) {
+      this.#owner.onCommitsRequired();
+      this.#owner.onRejected(link, false);
     }
-    this.#search.prefer(elements);
-    if (link.acceptBusinessCard()) selector.prepare(poolHandle);
   }
 
   #onError(link: ElementLink, message: AsapError): void {
-    const { host, poolHandle } = this.#options;
+    const { host } = this.#options;
     const notices = noticesOf(message);
     for (const notice of notices) {
       if (notice.type === 'receipt') link.onReceipt(notice, this.#owner.discardsUndelivered());
-      if (notice.type !== 'welcome' || link.acceptWelcome(notice)) continue;
-      logWrongPool(host, poolHandle, link.connection.element.elementId, notice);
-      this.#owner.onRejected(link, true);
+      if (notice.type === 'welcome') this.#onWelcome(link, notice);
     }
     if (notices.length === message.causes.length) return;
     host.log('info', 'element reports an error', { codes: message.causes.map(({ code }) => code) });

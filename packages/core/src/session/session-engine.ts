@@ -93,6 +93,7 @@ export class SessionEngine {
       onCookie: (sizeBytes) => handler.onCookie(sizeBytes),
       onCookieRejected: (reason, sizeBytes) => handler.onCookieRejected(reason, sizeBytes),
       onRejected: (link, isWrongPool) => this.#onRejected(link, isWrongPool),
+      onCommitsRequired: () => handler.onCommitsRequired?.(),
       onFlood: () => this.#leave('misbehaved', false),
     });
     this.#attempts = new DeliveryAttempts(this.#options.maxDeliveryAttempts);

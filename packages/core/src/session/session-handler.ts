@@ -91,6 +91,8 @@ export interface SessionHandler {
   discardsUndelivered?(): boolean;
   /** An element has failed with this many messages that it had acknowledged, but not confirmed as read. They are not resent. */
   onMessagesInDoubt?(count: number, reason: FailoverReason): void;
+  /** The element serves only sessions with commits, so it rejects this one. */
+  onCommitsRequired?(): void;
   /** The last callback. */
   onClosed(event: SessionClosed): void;
 }

@@ -1,6 +1,7 @@
 import type {
   AsapError,
   AsapMessage,
+  MessageTransport,
   PoolHandle,
   SessionHello,
   SessionNotice,
@@ -12,6 +13,16 @@ import type { Host } from '../port/host.ts';
 /** The ASAP message that carries a notice. */
 export function noticeMessage(notice: SessionNotice): AsapMessage {
   return { type: 'error', causes: [causeOfNotice(notice)] };
+}
+
+/** @param recommended the elements of the last business card, which may be of another pool */
+export function helloFor(
+  poolHandle: PoolHandle,
+  elementId: number,
+  recommended: readonly number[],
+): SessionHello {
+  const recommendedId = recommended.includes(elementId) ? elementId : 0;
+  return { type: 'hello', poolHandle, elementId: recommendedId, wantsReceipts: true };
 }
 
 export function noticesOf({ causes }: AsapError): SessionNotice[] {
@@ -39,4 +50,9 @@ export function logWrongPool(
 ): void {
   const text = `the address of a server of pool '${poolHandleText(wanted)}' now belongs to one of '${poolHandleText(welcome.poolHandle)}'; trying another server`;
   host.log('warn', 'server of another pool', { text, elementId });
+}
+
+export function logWrongClient(host: Host, hello: SessionHello, peer: MessageTransport): void {
+  const text = `a client of pool '${poolHandleText(hello.poolHandle)}' was rejected; a server of that pool probably had this address before`;
+  host.log('warn', 'client of another pool', { text, peer });
 }

@@ -29,17 +29,21 @@ export interface SessionEngineOptions {
   readonly avoidFailedElementMs?: number;
   /**
    * If a reply is due and the server sends nothing for this time, the session moves to another server. Set it above your slowest reply to
-   * leave servers that hang. A reply is due during `request`, and after `awaitReply(true)`. Default: Infinity.
+   * leave servers that hang. A reply is due during `request`, after `awaitReply(true)`, and with `commits` while a message is uncommitted.
+   * Default: Infinity.
    */
   readonly silenceTimeoutMs?: number;
   /** A graceful close becomes an abort if the peer makes no progress for this long. */
   readonly closeTimeoutMs?: number;
   /**
    * How many messages may wait while no server is connected or the connection is congested. `send` resolves only when the connection has
-   * room again. Default: 1,024.
+   * room again. With `commits`, it waits while this many are uncommitted. Default: 1,024, or no limit with `commits`.
    */
   readonly maxQueuedMessages?: number;
-  /** How many bytes may wait in that queue; a single message may be larger. Default: 1,048,576. */
+  /**
+   * How many bytes may wait in that queue; a single message may be larger. With `commits`, each uncommitted message counts, with 320 bytes
+   * extra. Default: 1,048,576, or 16 MiB with `commits`.
+   */
   readonly maxQueuedBytes?: number;
   /** Size of a message; `send` throws for a larger one. The same as the transport's limit. */
   readonly maxMessageBytes?: number;

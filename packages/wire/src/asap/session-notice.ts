@@ -16,6 +16,10 @@ export interface SessionHello {
   /** The element that a business card has recommended, which may be of another pool; 0 for none. */
   readonly elementId: number;
   readonly wantsReceipts: boolean;
+  /** The user keeps each message until the element commits it. */
+  readonly commits?: true;
+  /** With `commits`: the user echoes a cookie after the Welcome. */
+  readonly hasCookie?: true;
 }
 
 /** The pool element names its pool and itself. */
@@ -23,6 +27,8 @@ export interface SessionWelcome {
   readonly type: 'welcome';
   readonly poolHandle: PoolHandle;
   readonly elementId: number;
+  /** The element commits messages, and serves only users that ask for that. */
+  readonly commits?: true;
 }
 
 const receiptStatuses = ['open', 'closing', 'closed', 'failed'] as const;
@@ -47,13 +53,15 @@ export type SessionNotice = SessionHello | SessionWelcome | SessionReceipt | Clo
 
 const causeCodes = { hello: 0x8050, welcome: 0x8051, receipt: 0x8052, 'closing-ack': 0x8053 } as const;
 const wantsReceiptsFlag = 1;
+const commitsFlag = 2;
+const hasCookieFlag = 4;
 const discardsUnreadFlag = 1;
 const readCountBytes = 12;
 
 export function causeOfNotice(notice: SessionNotice): ErrorCause {
   const writer = new ByteWriter();
   if (notice.type === 'hello' || notice.type === 'welcome') {
-    writer.u32(notice.type === 'hello' && notice.wantsReceipts ? wantsReceiptsFlag : 0);
+    writer.u32(greetingFlags(notice));
     writer.u32(notice.elementId);
     writer.u32(notice.poolHandle.length);
     writer.characters(notice.poolHandle);
@@ -68,6 +76,14 @@ export function causeOfNotice(notice: SessionNotice): ErrorCause {
   return { code: causeCodes[notice.type], data: writer.finish() };
 }
 
+function greetingFlags(notice: SessionHello | SessionWelcome): number {
+  const shared = notice.commits === true ? commitsFlag : 0;
+  if (notice.type === 'welcome') return shared;
+  return (
+    shared | (notice.wantsReceipts ? wantsReceiptsFlag : 0) | (notice.hasCookie === true ? hasCookieFlag : 0)
+  );
+}
+
 /** @returns undefined for any other cause, and for a malformed notice */
 export function noticeOfCause({ code, data }: ErrorCause): SessionNotice | undefined {
   const reader = new ByteReader(data);
@@ -78,12 +94,16 @@ export function noticeOfCause({ code, data }: ErrorCause): SessionNotice | undef
 function readNotice(code: number, reader: ByteReader): SessionNotice | undefined {
   switch (code) {
     case causeCodes.hello: {
-      const wantsReceipts = (reader.u32() & wantsReceiptsFlag) !== 0;
-      return { type: 'hello', wantsReceipts, ...readNames(reader) };
+      const flags = reader.u32();
+      return {
+        type: 'hello',
+        wantsReceipts: (flags & wantsReceiptsFlag) !== 0,
+        ...((flags & hasCookieFlag) !== 0 && { hasCookie: true }),
+        ...readGreeting(flags, reader),
+      };
     }
     case causeCodes.welcome:
-      reader.u32(); // no flags are defined
-      return { type: 'welcome', ...readNames(reader) };
+      return { type: 'welcome', ...readGreeting(reader.u32(), reader) };
     case causeCodes.receipt:
       return readReceipt(reader);
     case causeCodes['closing-ack']: {
@@ -95,9 +115,10 @@ function readNotice(code: number, reader: ByteReader): SessionNotice | undefined
   }
 }
 
-function readNames(reader: ByteReader): Omit<SessionWelcome, 'type'> {
+function readGreeting(flags: number, reader: ByteReader): Omit<SessionWelcome, 'type'> {
   const elementId = reader.u32();
-  return { elementId, poolHandle: poolHandleFromBytes(reader.bytes(reader.u32())) };
+  const poolHandle = poolHandleFromBytes(reader.bytes(reader.u32()));
+  return { elementId, poolHandle, ...((flags & commitsFlag) !== 0 && { commits: true }) };
 }
 
 function readReceipt(reader: ByteReader): SessionReceipt | undefined {

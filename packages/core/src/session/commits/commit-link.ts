@@ -1,0 +1,234 @@
+import { asapMessages } from '@rserpool/wire';
+import type {
+  AsapError,
+  AsapMessage,
+  BusinessCard,
+  SessionCommit,
+  SessionHello,
+  SessionReceipt,
+  SessionWelcome,
+} from '@rserpool/wire';
+import { PayloadProtocol } from '../../port/association.ts';
+import type { Association, AssociationHandler, Message, ProgressDirection } from '../../port/association.ts';
+import type { DownReason } from '../../port/channel.ts';
+import type { Timer } from '../../port/host.ts';
+import { ControlChannel } from '../control-channel.ts';
+import type { ElementConnection, SessionElement } from '../element-connection.ts';
+import type { FailoverReason } from '../session-handler.ts';
+import { isRejection, isWantedElement, logWrongPool, noticeMessage } from '../session-notices.ts';
+import type { SessionEngineOptions } from '../session-options.ts';
+import { commitNoticeMessage, noticeOf } from './commit-message.ts';
+
+/** A commit of which all parts have arrived. */
+export interface Commit {
+  readonly count: number;
+  readonly cookie: Uint8Array | undefined;
+  readonly reply: Message | undefined;
+}
+
+/** Why a link has ended. */
+export type LinkEnd =
+  | FailoverReason
+  | 'wrong-pool'
+  /** The server has not agreed to commits. */
+  | 'no-commits'
+  | 'commit-timeout';
+
+export interface CommitLinkOwner {
+  /** The server has agreed to commits, so it can get the cookie and messages. */
+  onAgreed(): void;
+  onCommit(commit: Commit): void;
+  /** A message that belongs to no commit. */
+  onMessage(message: Message): void;
+  onBusinessCard(card: BusinessCard, isFirst: boolean): void;
+  onWritable(): void;
+  onProgress(direction: ProgressDirection): void;
+  onEndPending(): void;
+  /** The last callback. */
+  onDown(end: LinkEnd): void;
+}
+
+type State =
+  /** The client waits for the server's Welcome. */
+  | { readonly name: 'greeting' }
+  | { readonly name: 'open' }
+  /** One side has ended the client's messages. Commits still count. */
+  | { readonly name: 'half-closed' }
+  /** The association is ending. Nothing that still arrives counts. */
+  | { readonly name: 'left'; readonly end: LinkEnd };
+
+/** The client's connection to one server of a session with commits. It passes on a commit only when all its parts have arrived. */
+export class CommitLink implements AssociationHandler {
+  readonly element: SessionElement;
+  readonly association: Association;
+  /** Undefined until the server has agreed to commits. */
+  agreedAtMs: number | undefined;
+  readonly #options: Required<SessionEngineOptions>;
+  readonly #hello: SessionHello;
+  readonly #owner: CommitLinkOwner;
+  readonly #control: ControlChannel;
+  /** Limits the wait for the Welcome, and later for the close that follows the server's final receipt. */
+  #timer: Timer;
+  #state: State = { name: 'greeting' };
+  /** The commit whose cookie or reply is still to come. */
+  #partial: { readonly notice: SessionCommit; readonly cookie: Uint8Array | undefined } | undefined;
+  #isCongested = false;
+  #cardCount = 0;
+
+  constructor(
+    connection: ElementConnection,
+    hello: SessionHello,
+    options: Required<SessionEngineOptions>,
+    owner: CommitLinkOwner,
+  ) {
+    this.element = connection.element;
+    this.association = connection.association;
+    this.#options = options;
+    this.#hello = hello;
+    this.#owner = owner;
+    const controlHandler = {
+      onControlMessage: (message: AsapMessage) => this.#onControlMessage(message),
+      // If a commit were skipped, the following ones would count the wrong messages.
+      onUndecodable: ([type]: Uint8Array) => {
+        if (type === asapMessages.error.code || type === asapMessages.cookie.code) this.#onUnexpected();
+      },
+      onFlood: () => this.leave('misbehaved'),
+    };
+    this.#control = new ControlChannel(this.association, controlHandler, options);
+    this.#timer = options.host.setTimer(options.connectTimeoutMs, () => this.leave('no-commits'));
+    connection.moveTo(this);
+    if (this.element.transport.use === 'data-control') this.#control.send(noticeMessage(hello));
+    else this.leave('no-commits');
+  }
+
+  /** Whether the server's commits count. */
+  get isActive(): boolean {
+    return this.#state.name === 'open' || this.#state.name === 'half-closed';
+  }
+
+  get isGreeting(): boolean {
+    return this.#state.name === 'greeting';
+  }
+
+  get canSend(): boolean {
+    return this.#state.name === 'open' && !this.#isCongested;
+  }
+
+  echoCookie(cookie: Uint8Array): void {
+    this.#control.send({ type: 'cookie-echo', cookie });
+  }
+
+  send(message: Message): void {
+    this.#isCongested = !this.association.send(message);
+  }
+
+  /** Tells the server that no further message follows. */
+  endMessages(): void {
+    if (this.#state.name !== 'open') return;
+    this.#state = { name: 'half-closed' };
+    this.#control.send(commitNoticeMessage({ type: 'end-of-messages' }));
+  }
+
+  /** Aborts the association. From now on, no commit of this server counts. */
+  leave(end: LinkEnd): void {
+    this.#ignoreRest(end);
+    this.association.abort();
+  }
+
+  onUp(): void {
+    // it was up before it became the session's
+  }
+
+  onMessage(message: Message): void {
+    if (this.#state.name === 'left') return;
+    const partial = this.#partial;
+    if (message.payloadProtocolId === PayloadProtocol.asap) this.#control.receive(message);
+    else if (this.isGreeting) this.#onUnexpected();
+    else if (partial === undefined) this.#owner.onMessage(message);
+    else if (this.#awaitsCookie) this.#onUnexpected();
+    else this.#collect(partial.notice, partial.cookie, message);
+  }
+
+  onWritable(): void {
+    this.#isCongested = false;
+    this.#owner.onWritable();
+  }
+
+  onProgress(direction: ProgressDirection): void {
+    this.#owner.onProgress(direction);
+  }
+
+  onEndPending(): void {
+    this.#owner.onEndPending();
+  }
+
+  onDown(reason: DownReason): void {
+    this.#timer.cancel();
+    if (this.#state.name !== 'left')
+      this.#state = { name: 'left', end: reason === 'unreachable' ? 'lost' : reason };
+    this.#owner.onDown(this.#state.end);
+  }
+
+  get #awaitsCookie(): boolean {
+    return this.#partial?.notice.hasCookie === true && this.#partial.cookie === undefined;
+  }
+
+  #ignoreRest(end: LinkEnd): void {
+    if (this.#state.name === 'left') return;
+    this.#state = { name: 'left', end };
+    this.association.resume(); // otherwise the end would wait behind unread messages
+  }
+
+  #onUnexpected(): void {
+    this.leave(this.isGreeting ? 'no-commits' : 'misbehaved');
+  }
+
+  #onControlMessage(message: AsapMessage): void {
+    if (message.type === 'error') this.#onError(message);
+    else if (message.type === 'business-card') this.#owner.onBusinessCard(message, this.#cardCount++ === 0);
+    else if (message.type !== 'cookie') this.#control.ignore(message);
+    else if (this.#partial === undefined || !this.#awaitsCookie) this.#onUnexpected();
+    else this.#collect(this.#partial.notice, message.cookie);
+  }
+
+  #onError(message: AsapError): void {
+    const notice = noticeOf(message);
+    if (isRejection(message)) this.leave('rejected');
+    else if (this.isGreeting && notice?.type === 'welcome') this.#onWelcome(notice);
+    else if (this.isGreeting && notice?.type === 'receipt') this.leave('rejected');
+    else if (this.isGreeting || this.#partial !== undefined) this.#onUnexpected();
+    else if (notice?.type === 'commit') this.#collect(notice);
+    else if (notice?.type === 'receipt') this.#onReceipt(notice);
+    else this.#onUnexpected();
+  }
+
+  #onWelcome(welcome: SessionWelcome): void {
+    const { host, poolHandle } = this.#options;
+    this.#timer.cancel();
+    if (!isWantedElement(this.#hello, welcome)) {
+      logWrongPool(host, poolHandle, this.element.elementId, welcome);
+      this.leave('wrong-pool');
+    } else if (welcome.commits === true) {
+      this.#state = { name: 'open' };
+      this.agreedAtMs = host.nowMs();
+      this.#owner.onAgreed();
+    } else this.leave('no-commits');
+  }
+
+  #collect(notice: SessionCommit, cookie?: Uint8Array, reply?: Message): void {
+    const lacksPart = (notice.hasCookie && cookie === undefined) || (notice.hasReply && reply === undefined);
+    this.#partial = lacksPart ? { notice, cookie } : undefined;
+    if (!lacksPart) this.#owner.onCommit({ count: notice.count, cookie, reply });
+  }
+
+  #onReceipt({ status }: SessionReceipt): void {
+    if (status === 'closing') {
+      this.#state = { name: 'half-closed' };
+      this.#control.send(noticeMessage({ type: 'closing-ack' }));
+    } else if (status !== 'open') {
+      const { host, closeTimeoutMs } = this.#options;
+      this.#ignoreRest(status === 'failed' ? 'aborted' : 'closed');
+      this.#timer = host.setTimer(closeTimeoutMs, () => this.association.abort());
+    }
+  }
+}

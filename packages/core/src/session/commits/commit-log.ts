@@ -1,0 +1,84 @@
+import { messageOverheadBytes } from '../../port/association.ts';
+import type { Message } from '../../port/association.ts';
+import { Outbox } from '../outbox.ts';
+import type { SessionRequest } from '../request-queue.ts';
+import type { QueueLimits } from '../sent-messages.ts';
+
+/** The messages and requests that the client's state does not include yet, in the order in which the application sent them. */
+export class CommitLog {
+  readonly #limits: QueueLimits;
+  /** The oldest messages, which the current server has been sent. */
+  readonly #sent = new Outbox(Infinity, Infinity);
+  readonly #unsent = new Outbox(Infinity, Infinity);
+  readonly #requests = new Map<Message, SessionRequest>();
+
+  constructor(limits: QueueLimits) {
+    this.#limits = limits;
+  }
+
+  get length(): number {
+    return this.#sent.length + this.#unsent.length;
+  }
+
+  get sentCount(): number {
+    return this.#sent.length;
+  }
+
+  get sizeBytes(): number {
+    return this.#sent.sizeBytes + this.#unsent.sizeBytes;
+  }
+
+  get oldest(): Message | undefined {
+    return this.#sent.first ?? this.#unsent.first;
+  }
+
+  /** Whether the sender should wait. A full log still accepts messages, so that they keep their order with requests. */
+  get isFull(): boolean {
+    const { maxQueuedMessages, maxQueuedBytes } = this.#limits;
+    const memoryBytes = this.sizeBytes + this.length * messageOverheadBytes;
+    return this.length >= maxQueuedMessages || memoryBytes >= maxQueuedBytes;
+  }
+
+  add(message: Message, request?: SessionRequest): void {
+    this.#unsent.append(message);
+    if (request !== undefined) this.#requests.set(message, request);
+  }
+
+  /** Returns the next message for the current server, and counts it as sent. */
+  takeUnsent(): Message | undefined {
+    const message = this.#unsent.shift();
+    if (message !== undefined) this.#sent.append(message);
+    return message;
+  }
+
+  /** Removes the oldest sent messages. @returns for each of them its request, or undefined if it is none */
+  commit(count: number): (SessionRequest | undefined)[] {
+    const requests = [];
+    for (let message; requests.length < count && (message = this.#sent.shift()) !== undefined;) {
+      requests.push(this.#requests.get(message));
+      this.#requests.delete(message);
+    }
+    return requests;
+  }
+
+  /** Removes a request. @returns how far it had come */
+  withdraw({ message }: SessionRequest): 'unsent' | 'sent' | 'settled' {
+    if (!this.#requests.delete(message)) return 'settled';
+    if (this.#sent.remove(message)) return 'sent';
+    this.#unsent.remove(message);
+    return 'unsent';
+  }
+
+  /** The next server gets all messages again. */
+  rewind(): void {
+    this.#unsent.prepend(this.#sent.takeAll());
+  }
+
+  /** Empties the log. @returns its messages without the requests, whose callers get an error instead */
+  takeUndelivered(): Message[] {
+    this.rewind();
+    const messages = this.#unsent.takeAll().filter((message) => !this.#requests.has(message));
+    this.#requests.clear();
+    return messages;
+  }
+}

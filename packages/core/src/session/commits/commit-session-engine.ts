@@ -1,0 +1,428 @@
+import type { Message, NetworkPath, ProgressDirection } from '../../port/association.ts';
+import type { Timer } from '../../port/host.ts';
+import { CloseWatchdog } from '../close-watchdog.ts';
+import { CookieStore } from '../cookie-store.ts';
+import type { ElementConnection } from '../element-connection.ts';
+import { ElementSearch } from '../element-search.ts';
+import type { SessionRequest } from '../request-queue.ts';
+import type {
+  FailoverStarted,
+  SendResult,
+  SessionEnd,
+  SessionHandler,
+  SessionState,
+} from '../session-handler.ts';
+import { helloFor } from '../session-notices.ts';
+import { sessionDefaults } from '../session-options.ts';
+import type { SessionEngineOptions } from '../session-options.ts';
+import { SilenceWatchdog, bulkBytes } from '../silence-watchdog.ts';
+import { CommitFailures, commitProblems, consequencesOf, greetingProblems } from './commit-failures.ts';
+import { CommitLink } from './commit-link.ts';
+import type { Commit, LinkEnd } from './commit-link.ts';
+import { CommitLog } from './commit-log.ts';
+import { checkCommitMessage } from './commit-message.ts';
+
+export interface CommitSessionOptions extends SessionEngineOptions {
+  /** How long `send` and `close` wait for a commit, and `close` for a server. */
+  readonly commitTimeoutMs?: number;
+}
+
+const commitDefaults = {
+  commitTimeoutMs: 30_000,
+  maxQueuedMessages: Infinity,
+  maxQueuedBytes: 16 * 1024 * 1024,
+} as const;
+
+/** A backup connection is used this long before the time for opening is over, because its Welcome takes another round trip. */
+const welcomeLeadMs = 800;
+
+type Phase =
+  | { readonly name: 'idle' }
+  | { readonly name: 'running' }
+  /** The application sends no more. The session continues, with failover, until all is committed. */
+  | { readonly name: 'closing' }
+  /** The result is decided, and is reported when the connection is down. */
+  | { readonly name: 'ending'; readonly code: SessionEnd }
+  | { readonly name: 'closed' };
+
+/**
+ * The client's side of a session with commits.
+ *
+ * Invariant: the cookie includes exactly the messages that have left the log by a commit. Both change in one step, and only for a commit of
+ * the current server. Each new server gets the cookie and then the whole log. So no timeout affects the state; timeouts only decide when to
+ * try another server, and when to give up.
+ */
+export class CommitSessionEngine {
+  readonly cookie: CookieStore;
+  readonly #options: Required<CommitSessionOptions>;
+  readonly #handler: SessionHandler;
+  readonly #search: ElementSearch;
+  readonly #log: CommitLog;
+  readonly #failures = new CommitFailures();
+  readonly #silenceWatchdog: SilenceWatchdog;
+  readonly #commitWatchdog: SilenceWatchdog;
+  #closeWatchdog: CloseWatchdog | undefined;
+  #backupTimer: Timer | undefined;
+  /** Runs while a closing session has no server. */
+  #searchTimer: Timer | undefined;
+  /** When that timer expires. It outlasts servers that only reject or close the session, which could otherwise prolong a close forever. */
+  #searchEndsAtMs: number | undefined;
+  #phase: Phase = { name: 'idle' };
+  #link: CommitLink | undefined;
+  #failover: { readonly event: FailoverStarted; readonly noticedAtMs: number } | undefined;
+  #problem: string | undefined;
+  #hasLinkCommitted = false;
+  #awaitsReply = false;
+  #isPaused = false;
+  #isSenderWaiting = false;
+  readonly #counts = { failovers: 0, messagesSent: 0, bytesSent: 0, messagesReceived: 0, bytesReceived: 0 };
+
+  constructor(options: CommitSessionOptions, handler: SessionHandler) {
+    this.#options = Object.assign({}, sessionDefaults, commitDefaults, options);
+    this.#handler = handler;
+    const { host, maxCookieBytes, silenceTimeoutMs, commitTimeoutMs } = this.#options;
+    this.cookie = new CookieStore(host, maxCookieBytes);
+    this.#log = new CommitLog(this.#options);
+    this.#search = new ElementSearch(this.#options, {
+      onFound: (connection) => this.#onFound(connection),
+      onGivenUp: (reason) => this.#giveUp(reason),
+    });
+    this.#silenceWatchdog = new SilenceWatchdog(host, silenceTimeoutMs, () => this.#link?.leave('silent'));
+    this.#commitWatchdog = new SilenceWatchdog(host, commitTimeoutMs, () => this.#onCommitTimeout());
+  }
+
+  get paths(): readonly NetworkPath[] {
+    return this.#link?.association.paths?.() ?? [];
+  }
+
+  /** Why the session makes no progress or has given up, if the cause has to do with commits. */
+  get problem(): string | undefined {
+    return this.#link?.isGreeting === true ? commitProblems.notAgreed : this.#problem;
+  }
+
+  /** All uncommitted messages count as queued. */
+  get state(): SessionState {
+    const element = this.#activeLink?.element;
+    const running = element === undefined ? 'connecting' : 'open';
+    const phases = {
+      idle: 'idle',
+      running,
+      closing: 'closing',
+      ending: 'closing',
+      closed: 'closed',
+    } as const;
+    return {
+      phase: phases[this.#phase.name],
+      element,
+      ...this.#counts,
+      messagesQueued: this.#log.length,
+      bytesQueued: this.#log.sizeBytes,
+      cookie: this.cookie.state,
+      recommended: this.#search.preferred,
+    };
+  }
+
+  open(): void {
+    if (this.#phase.name !== 'idle') return;
+    this.#phase = { name: 'running' };
+    const { host, openTimeoutMs } = this.#options;
+    const backupAfterMs = Math.max(openTimeoutMs - welcomeLeadMs, 0.75 * openTimeoutMs);
+    if (openTimeoutMs !== Infinity)
+      this.#backupTimer = host.setTimer(backupAfterMs, () => this.#search.useBackup());
+    this.#search.start();
+  }
+
+  /** @returns 'refused' only after `close` or the end @throws TransportError for an invalid message */
+  send(message: Message): SendResult {
+    checkCommitMessage(message, this.#options.maxMessageBytes);
+    if (!this.#acceptsMessages) return 'refused';
+    this.#log.add(message);
+    this.#isSenderWaiting ||= this.#log.isFull;
+    this.#advance();
+    return this.#isSenderWaiting ? 'wait' : 'sent';
+  }
+
+  /**
+   * Sends a message, and reports its commit. After `close`, the request is ignored.
+   * @returns a function that withdraws the request, unless it is committed. The session then leaves a server that already has it.
+   * @throws TransportError for an invalid message
+   */
+  request(request: SessionRequest): () => void {
+    checkCommitMessage(request.message, this.#options.maxMessageBytes);
+    if (this.#acceptsMessages) this.#log.add(request.message, request);
+    this.#advance();
+    return () => {
+      const progress = this.#log.withdraw(request);
+      if (progress === 'settled') return;
+      if (progress === 'sent') this.#link?.leave('requested');
+      this.#advance();
+      if (this.#isSenderWaiting) this.#options.host.setTimer(0, () => this.#notifyWritable());
+    };
+  }
+
+  awaitReply(awaiting: boolean): void {
+    this.#awaitsReply = awaiting;
+    this.#updateTimers();
+  }
+
+  failover(): void {
+    this.#activeLink?.leave('requested');
+  }
+
+  pause(): void {
+    this.#isPaused = true;
+    this.#activeLink?.association.pause();
+    this.#updateTimers();
+  }
+
+  resume(): void {
+    if (!this.#isPaused) return;
+    this.#isPaused = false;
+    this.#activeLink?.association.resume();
+    this.#commitWatchdog.heard(); // the wait so far was not the server's fault
+    this.#updateTimers();
+  }
+
+  /** Ends the session when all its messages are committed. */
+  close(): void {
+    if (!this.#acceptsMessages) return;
+    this.#phase = { name: 'closing' };
+    this.#advance();
+  }
+
+  abort(): void {
+    this.#giveUp('aborted');
+  }
+
+  get #acceptsMessages(): boolean {
+    return this.#phase.name === 'idle' || this.#phase.name === 'running';
+  }
+
+  get #isOver(): boolean {
+    return this.#phase.name === 'ending' || this.#phase.name === 'closed';
+  }
+
+  get #activeLink(): CommitLink | undefined {
+    return this.#link?.isActive === true && !this.#isOver ? this.#link : undefined;
+  }
+
+  #onFound(connection: ElementConnection): void {
+    const { selector, poolHandle } = this.#options;
+    const { elementId, transport } = connection.element;
+    const onDisconnected = selector.noteConnection?.(poolHandle, elementId, transport);
+    const hello = {
+      ...helloFor(poolHandle, elementId, this.#search.preferred),
+      commits: true,
+      ...(this.cookie.state !== undefined && { hasCookie: true as const }),
+    } as const;
+    const link: CommitLink = new CommitLink(connection, hello, this.#options, {
+      onAgreed: () => this.#onAgreed(link),
+      onCommit: (commit) => this.#onCommit(link, commit),
+      onMessage: (message) => this.#onMessage(message),
+      onBusinessCard: (card, isFirst) => {
+        if (this.#search.followBusinessCard(card) && isFirst) selector.prepare(poolHandle);
+      },
+      onWritable: () => this.#advance(),
+      onProgress: (direction) => this.#onProgress(link, direction),
+      onEndPending: () => this.#handler.onEndPending?.(),
+      onDown: (end) => {
+        onDisconnected?.();
+        this.#onDown(link, end);
+      },
+    });
+    this.#link = link;
+  }
+
+  #onAgreed(link: CommitLink): void {
+    this.#backupTimer?.cancel();
+    this.#problem = undefined;
+    this.#hasLinkCommitted = false;
+    const { cookie } = this.cookie;
+    if (cookie !== undefined) link.echoCookie(cookie);
+    if (this.#isPaused) link.association.pause();
+    this.#advance();
+    if (this.#failover === undefined) this.#handler.onOpen(link.element);
+    else {
+      const { event, noticedAtMs } = this.#failover;
+      const tookMs = this.#options.host.nowMs() - noticedAtMs;
+      this.#handler.onResumed({ ...event, to: link.element, tookMs, cookieEchoed: cookie !== undefined });
+    }
+  }
+
+  #onCommit(link: CommitLink, { count, cookie, reply }: Commit): void {
+    const isCountValid = count > 0 && count <= this.#log.sentCount;
+    if (!isCountValid || (cookie !== undefined && !this.cookie.store(cookie))) {
+      link.leave('misbehaved');
+      return;
+    }
+    const requests = this.#log.commit(count);
+    this.#hasLinkCommitted = true;
+    this.#renewSearch();
+    this.#commitWatchdog.heard();
+    this.#silenceWatchdog.heard();
+
+    // Requests settle before any listener runs, since a listener could abort one that is already committed.
+    const lastRequest = requests.pop();
+    for (const request of requests) request?.onReply(emptyReply());
+    if (reply !== undefined) this.#countReceived(reply);
+    if (lastRequest !== undefined) lastRequest.onReply(reply ?? emptyReply());
+    else if (reply !== undefined) this.#handler.onMessage(reply);
+    if (cookie !== undefined) this.#handler.onCookie(cookie.length);
+    this.#notifyWritable();
+    this.#advance();
+  }
+
+  #onMessage(message: Message): void {
+    this.#silenceWatchdog.heard();
+    if (this.#log.length === 0) this.#renewSearch();
+    this.#countReceived(message);
+    this.#handler.onMessage(message);
+  }
+
+  #countReceived({ data }: Message): void {
+    this.#counts.messagesReceived++;
+    this.#counts.bytesReceived += data.length;
+  }
+
+  #onProgress({ association }: CommitLink, direction: ProgressDirection): void {
+    if (direction === 'in') this.#silenceWatchdog.heard();
+    else this.#silenceWatchdog.taken(association.unreadBytes > bulkBytes);
+  }
+
+  #onCommitTimeout(): void {
+    const { host, commitTimeoutMs } = this.#options;
+    const link = this.#activeLink;
+    if (link === undefined) return;
+    if (this.#isPaused) {
+      this.#problem = commitProblems.unreadReplies(commitTimeoutMs);
+      this.#giveUp('no-element');
+      return;
+    }
+    const text = commitProblems.timeout(commitTimeoutMs);
+    host.log('warn', 'no commit', { text, elementId: link.element.elementId });
+    link.leave('commit-timeout');
+  }
+
+  #onDown(link: CommitLink, end: LinkEnd): void {
+    this.#link = undefined;
+    if (this.#phase.name === 'ending') {
+      this.#finish(this.#phase.code);
+      return;
+    }
+    const { selector, poolHandle } = this.#options;
+    if (consequencesOf[end].isReported) selector.reportFailure(poolHandle, link.element.elementId);
+    this.#search.avoid(link.element.elementId);
+    if (link.agreedAtMs === undefined) this.#problem = greetingProblems[end];
+    else this.#failOver(link, end, link.agreedAtMs);
+    this.#updateTimers();
+    if (!this.#isOver) this.#search.start();
+  }
+
+  #failOver({ element }: CommitLink, end: LinkEnd, agreedAtMs: number): void {
+    const { host, retryDelayMs, deadlineMs, maxDeliveryAttempts, commitTimeoutMs } = this.#options;
+    const { reason, isFailure } = consequencesOf[end];
+    const { oldest } = this.#log;
+    this.#log.rewind();
+    if (oldest !== undefined && isFailure) {
+      if (this.#failures.add(oldest) >= maxDeliveryAttempts) {
+        this.#problem = this.#failures.explain(end, commitTimeoutMs);
+        this.#giveUp('no-element');
+        return;
+      }
+      this.#renewSearch();
+    }
+    if (oldest !== undefined && end === 'closed' && !this.#hasLinkCommitted)
+      this.#problem = commitProblems.closedEarly;
+    // A server that has stayed connected counts as working, even if it had nothing to commit.
+    if (host.nowMs() - agreedAtMs >= Math.min(retryDelayMs.max, deadlineMs / 2)) this.#search.succeeded();
+    // No messages are listed, because a listener that resent them would duplicate them.
+    const event = { from: element, reason, undelivered: [], notResent: [] };
+    this.#failover = { event, noticedAtMs: host.nowMs() };
+    this.#counts.failovers++;
+    host.log('info', 'failover', { elementId: element.elementId, reason, uncommitted: this.#log.length });
+    this.#handler.onFailover(event);
+  }
+
+  /** The next search for a server gets its full time. */
+  #renewSearch(): void {
+    this.#search.succeeded();
+    this.#searchEndsAtMs = undefined;
+  }
+
+  /** Sends what the server can take, and moves a close forward. */
+  #advance(): void {
+    const link = this.#activeLink;
+    for (let message; link?.canSend === true && (message = this.#log.takeUnsent()) !== undefined;) {
+      link.send(message);
+      this.#counts.messagesSent++;
+      this.#counts.bytesSent += message.data.length;
+    }
+    if (this.#phase.name === 'closing') {
+      if (this.#log.length === 0) this.#completeClose(link);
+      else if (this.#log.sentCount === this.#log.length) link?.endMessages();
+    }
+    this.#updateTimers();
+  }
+
+  #notifyWritable(): void {
+    if (!this.#isSenderWaiting || this.#log.isFull || this.#isOver) return;
+    this.#isSenderWaiting = false;
+    this.#updateTimers();
+    this.#handler.onWritable();
+  }
+
+  #updateTimers(): void {
+    const hasServer = this.#activeLink !== undefined;
+    const isClosing = this.#phase.name === 'closing';
+    const isAnswerDue = this.#awaitsReply || this.#log.length > 0;
+    if (hasServer && isAnswerDue && !this.#isPaused) this.#silenceWatchdog.start();
+    else this.#silenceWatchdog.stop();
+
+    if (hasServer && (isClosing || this.#isSenderWaiting)) this.#commitWatchdog.start();
+    else this.#commitWatchdog.stop();
+
+    this.#searchTimer?.cancel();
+    const { host, commitTimeoutMs } = this.#options;
+    if (hasServer || !isClosing || commitTimeoutMs === Infinity) return;
+    this.#searchEndsAtMs ??= host.nowMs() + commitTimeoutMs;
+    const leftMs = Math.max(0, this.#searchEndsAtMs - host.nowMs());
+    this.#searchTimer = host.setTimer(leftMs, () => this.#giveUp('no-element'));
+  }
+
+  #completeClose(link: CommitLink | undefined): void {
+    if (link === undefined) {
+      this.#giveUp('closed');
+      return;
+    }
+    this.#beginEnd('closed');
+    const { host, closeTimeoutMs } = this.#options;
+    const { association } = link;
+    association.resume(); // otherwise the server's part of the closing would never be read
+    association.close();
+    this.#closeWatchdog = new CloseWatchdog(host, closeTimeoutMs, association, () => link.leave('requested'));
+  }
+
+  #giveUp(code: SessionEnd): void {
+    if (!this.#isOver) this.#beginEnd(code);
+    this.#link?.leave('requested');
+  }
+
+  #beginEnd(code: SessionEnd): void {
+    this.#phase = { name: 'ending', code };
+    this.#search.stop();
+    this.#backupTimer?.cancel();
+    this.#updateTimers();
+    if (this.#link === undefined) this.#options.host.setTimer(0, () => this.#finish(code));
+  }
+
+  #finish(code: SessionEnd): void {
+    this.#phase = { name: 'closed' };
+    this.#search.end();
+    this.#closeWatchdog?.stop();
+    this.#handler.onClosed({ code, undelivered: this.#log.takeUndelivered() });
+  }
+}
+
+function emptyReply(): Message {
+  return { payloadProtocolId: 0, streamId: 0, data: new Uint8Array(0) };
+}

@@ -1,0 +1,302 @@
+import { CauseCode } from '@rserpool/wire';
+import type { AsapMessage, PoolElementParameter, SessionHello, SessionWelcome } from '@rserpool/wire';
+import { PayloadProtocol } from '../../port/association.ts';
+import type { Association, AssociationHandler, Message, ProgressDirection } from '../../port/association.ts';
+import type { DownReason } from '../../port/channel.ts';
+import { businessCardFor } from '../business-card.ts';
+import { CloseWatchdog } from '../close-watchdog.ts';
+import { ControlChannel } from '../control-channel.ts';
+import { logRefusedCookie, openEchoedCookie } from '../echoed-cookie.ts';
+import { IssuedCookies, randomSessionId } from '../issued-cookies.ts';
+import type { ServedSessionHandler } from '../served-session-handler.ts';
+import { servedSessionDefaults } from '../served-session-options.ts';
+import type { ServedSessionOptions, ServedSessionSettings } from '../served-session-options.ts';
+import type { LocalEnd, SendCookieResult } from '../served-session.ts';
+import { isWantedElement, logWrongClient, noticeMessage } from '../session-notices.ts';
+import { sessionDefaults } from '../session-options.ts';
+import { SilenceWatchdog } from '../silence-watchdog.ts';
+import { checkCommitMessage, commitNoticeMessage, noticeOf } from './commit-message.ts';
+
+export interface ServedCommitHandler extends Pick<
+  Required<ServedSessionHandler>,
+  'onState' | 'onStateRefused' | 'onSealFailed' | 'onMessage' | 'onWritable'
+> {
+  /** The session has no state yet. Otherwise it begins with `onState` or `onStateRefused`. */
+  onNewSession(): void;
+  /** The client is closing, and all its messages have arrived. It waits for their commits. */
+  onMessagesEnded(): void;
+  /** The client has all that was sent before `beginClose`. */
+  onCloseAcknowledged(): void;
+  /** The last callback. The client sends all uncommitted messages to its next server. */
+  onDown(reason: DownReason, undelivered: readonly Message[]): void;
+}
+
+/** What a commit gives the client beside its count. */
+export interface CommitParts {
+  readonly state?: Uint8Array | undefined;
+  readonly reply?: Message | undefined;
+}
+
+type State =
+  /** The server waits for the client's Hello. */
+  | 'greeting'
+  /** The server waits for the cookie that the Hello has announced. */
+  | 'restoring'
+  | 'open'
+  /** One side has ended the client's messages. Commits still count. */
+  | 'half-closed'
+  /** No further commit is sent. */
+  | 'ending'
+  | 'down';
+
+/**
+ * The server's side of a session with commits. Pass it to the transport as the association's handler.
+ *
+ * It needs no record of what the application has read: the client resends whatever it has no commit for.
+ */
+export class ServedCommitSession implements AssociationHandler {
+  readonly #association: Association;
+  readonly #options: ServedSessionSettings;
+  readonly #handler: ServedCommitHandler;
+  readonly #control: ControlChannel;
+  readonly #welcome: SessionWelcome;
+  readonly #cookies: IssuedCookies;
+  /** Runs until the client has sent a cookie or a message. */
+  readonly #idleWatchdog: SilenceWatchdog;
+  #closeWatchdog: CloseWatchdog | undefined;
+  #state: State = 'greeting';
+  #localEnd: LocalEnd | undefined;
+  #hasGreeted = false;
+  #isCongested = false;
+
+  constructor(association: Association, options: ServedSessionOptions, handler: ServedCommitHandler) {
+    this.#association = association;
+    this.#options = Object.assign({}, servedSessionDefaults, options);
+    this.#handler = handler;
+    const { host, profile, poolHandle, elementId, seal, idleTimeoutMs } = this.#options;
+    this.#control = new ControlChannel(
+      { remote: association.remote, send: (message) => this.#transmit(message) },
+      {
+        onControlMessage: (message) => this.#onControlMessage(message),
+        onUndecodable: () => this.abort(), // it may have been the state
+        onFlood: () => this.abort(),
+      },
+      { host, profile, maxMessagesPerSecond: this.#options.maxControlMessagesPerSecond },
+    );
+    this.#cookies = new IssuedCookies(seal, poolHandle, randomSessionId(host));
+    this.#idleWatchdog = new SilenceWatchdog(host, idleTimeoutMs, () => {
+      host.log('info', 'idle user closed', { peer: association.remote });
+      this.close();
+    });
+    this.#idleWatchdog.start();
+    this.#welcome = { type: 'welcome', poolHandle, elementId, commits: true };
+  }
+
+  /** Undefined unless this side has begun to end the session. */
+  get localEnd(): LocalEnd | undefined {
+    return this.#localEnd;
+  }
+
+  /** Whether commits and messages are dropped. */
+  get hasEnded(): boolean {
+    return this.#state === 'ending' || this.#state === 'down';
+  }
+
+  /** Whether the sender should wait for `onWritable`. */
+  get isCongested(): boolean {
+    return this.#isCongested;
+  }
+
+  /** Sends a message that belongs to no commit. @throws TransportError for an invalid message */
+  send(message: Message): void {
+    checkCommitMessage(message, sessionDefaults.maxMessageBytes);
+    if (this.hasEnded) return;
+    this.#greet(); // a broadcast to all sessions can precede the Hello
+    this.#transmit(message);
+  }
+
+  /**
+   * Commits the oldest `count` uncommitted messages, at least one. It sends all parts or none.
+   * @throws TransportError for an invalid reply
+   */
+  commit(count: number, { state, reply }: CommitParts): SendCookieResult {
+    if (reply !== undefined) checkCommitMessage(reply, sessionDefaults.maxMessageBytes);
+    const cookie = state && this.#cookies.whole(state);
+    if (state !== undefined && cookie === undefined) return 'too-large';
+    if (this.hasEnded) return 'ended';
+    const flags = { hasCookie: cookie !== undefined, hasReply: reply !== undefined };
+    this.#control.send(commitNoticeMessage({ type: 'commit', count, ...flags }));
+    if (cookie !== undefined) this.#control.send({ type: 'cookie', cookie });
+    if (reply !== undefined) this.#transmit(reply);
+    return 'sent';
+  }
+
+  /** @throws WireEncodeError if it does not fit into a message */
+  sendBusinessCard(recommended: readonly PoolElementParameter[]): void {
+    const card = businessCardFor(this.#association, this.#options.poolHandle, recommended);
+    if (card !== undefined && !this.hasEnded) this.#control.send(card);
+  }
+
+  pause(): void {
+    if (this.#state === 'open') this.#association.pause();
+  }
+
+  resume(): void {
+    this.#association.resume();
+  }
+
+  /** Takes no further messages. The application can commit those that it has, until it calls `close`. */
+  beginClose(): void {
+    if (this.hasEnded || this.#localEnd !== undefined) return;
+    this.#localEnd = 'closed';
+    this.#stopReceiving('half-closed');
+    this.#control.send(receipt('closing'));
+  }
+
+  /** Delivers the commits so far, and sends the client to another server. */
+  close(): void {
+    this.#end('closed', receipt('closed'));
+  }
+
+  /** As `close`, but the client counts it as a failure. */
+  fail(): void {
+    this.#end('failed', receipt('failed'));
+  }
+
+  reject(code: number = CauseCode.lackOfResources): void {
+    this.#end('rejected', { type: 'error', causes: [{ code, data: new Uint8Array(0) }] });
+  }
+
+  abort(): void {
+    if (this.#state === 'down') return;
+    if (!this.hasEnded) this.#localEnd = 'aborted';
+    this.#stopReceiving('ending');
+    this.#association.abort();
+  }
+
+  onUp(): void {
+    // accepted associations are up from the start
+  }
+
+  onMessage(message: Message): void {
+    if (this.hasEnded) return;
+    if (message.payloadProtocolId === PayloadProtocol.asap) this.#control.receive(message);
+    else if (this.#state === 'greeting') this.#rejectPlainClient();
+    else if (this.#state === 'restoring') this.abort();
+    else if (this.#state === 'open') {
+      this.#idleWatchdog.stop();
+      this.#handler.onMessage(message);
+    }
+  }
+
+  onWritable(): void {
+    this.#isCongested = false;
+    this.#handler.onWritable();
+  }
+
+  onProgress(direction: ProgressDirection): void {
+    if (direction === 'in') this.#idleWatchdog.heard();
+    else this.#closeWatchdog?.progressed();
+  }
+
+  /** No commit can reach the client any more, so the remaining messages are skipped. */
+  onEndPending(): void {
+    if (!this.hasEnded) this.#stopReceiving('ending');
+  }
+
+  onDown(reason: DownReason, handedBack: readonly Message[]): void {
+    this.#state = 'down';
+    this.#idleWatchdog.stop();
+    this.#closeWatchdog?.stop();
+    const messages = handedBack.filter(({ payloadProtocolId }) => payloadProtocolId !== PayloadProtocol.asap);
+    this.#handler.onDown(this.#localEnd === 'failed' ? 'aborted' : reason, messages);
+  }
+
+  #onControlMessage(message: AsapMessage): void {
+    const notice = message.type === 'error' ? noticeOf(message) : undefined;
+    if (this.#state === 'greeting') {
+      if (notice?.type === 'hello') this.#onHello(notice);
+      else this.#rejectPlainClient();
+    } else if (this.#state === 'restoring') {
+      if (message.type === 'cookie-echo') this.#restore(message.cookie);
+      else this.abort();
+    } else if (this.#state === 'half-closed') {
+      if (notice?.type === 'closing-ack') this.#handler.onCloseAcknowledged();
+    } else if (notice?.type === 'end-of-messages') {
+      this.#stopReceiving('half-closed');
+      this.#handler.onMessagesEnded();
+    } else this.#control.ignore(message);
+  }
+
+  #greet(): void {
+    if (!this.#hasGreeted) this.#control.send(noticeMessage(this.#welcome));
+    this.#hasGreeted = true;
+  }
+
+  #onHello(hello: SessionHello): void {
+    this.#greet();
+    if (!isWantedElement(hello, this.#welcome)) {
+      logWrongClient(this.#options.host, hello, this.#association.remote);
+      this.reject();
+    } else if (hello.commits !== true) this.#rejectPlainClient();
+    else if (hello.hasCookie === true) this.#state = 'restoring';
+    else {
+      this.#state = 'open';
+      this.#handler.onNewSession();
+    }
+  }
+
+  #rejectPlainClient(): void {
+    const text =
+      "a client was rejected, because this server has the option 'commits'; pass 'commits: true' to openSession, or serve that client from another pool";
+    this.#options.host.log('warn', 'client without commits', { text, peer: this.#association.remote });
+    this.reject();
+  }
+
+  #restore(cookie: Uint8Array): void {
+    this.#state = 'open';
+    this.#idleWatchdog.stop();
+    let opened;
+    try {
+      opened = openEchoedCookie(cookie, this.#options);
+    } catch (thrown) {
+      this.abort();
+      this.#handler.onSealFailed(thrown);
+      return;
+    }
+    if (typeof opened === 'string') {
+      logRefusedCookie(this.#options.host, opened, this.#association.remote);
+      this.reject(CauseCode.securityRejection); // a fresh state would lack the committed messages
+      this.#handler.onStateRefused(opened);
+      return;
+    }
+    this.#cookies.continueAfter(opened.origin);
+    this.#handler.onState(opened.state, opened.origin);
+  }
+
+  #stopReceiving(state: 'half-closed' | 'ending'): void {
+    this.#state = state;
+    this.#idleWatchdog.stop();
+    this.#association.resume(); // otherwise the client's part of the closing would never be read
+  }
+
+  #end(localEnd: LocalEnd, lastMessage: AsapMessage): void {
+    if (this.hasEnded) return;
+    this.#localEnd = localEnd;
+    this.#stopReceiving('ending');
+    this.#control.send(lastMessage);
+    this.#association.close();
+    const { host, closeTimeoutMs } = this.#options;
+    this.#closeWatchdog = new CloseWatchdog(host, closeTimeoutMs, this.#association, () => this.abort());
+  }
+
+  #transmit(message: Message): boolean {
+    const hasRoom = this.#association.send(message);
+    this.#isCongested ||= !hasRoom;
+    return hasRoom;
+  }
+}
+
+function receipt(status: 'closing' | 'closed' | 'failed'): AsapMessage {
+  return noticeMessage({ type: 'receipt', status, readCounts: new Map() });
+}

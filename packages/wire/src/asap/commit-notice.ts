@@ -1,0 +1,47 @@
+import { ByteReader } from '../bytes/byte-reader.ts';
+import { ByteWriter } from '../bytes/byte-writer.ts';
+import type { ErrorCause } from '../parameters/operation-error.ts';
+
+/** The pool element has processed the oldest `count` uncommitted messages. A cookie and a reply may follow, in this order. */
+export interface SessionCommit {
+  readonly type: 'commit';
+  readonly count: number;
+  readonly hasCookie: boolean;
+  readonly hasReply: boolean;
+}
+
+/** The pool user has sent its last message, and waits for the remaining commits. */
+interface EndOfMessages {
+  readonly type: 'end-of-messages';
+}
+
+/** The session notices that are sent only after both sides have agreed to commits. */
+export type CommitNotice = SessionCommit | EndOfMessages;
+
+const causeCodes = { commit: 0x8054, 'end-of-messages': 0x8055 } as const;
+const hasCookieFlag = 1;
+const hasReplyFlag = 2;
+const commitBytes = 8;
+
+export function causeOfCommitNotice(notice: CommitNotice): ErrorCause {
+  const writer = new ByteWriter(commitBytes);
+  if (notice.type === 'commit') {
+    writer.u32((notice.hasCookie ? hasCookieFlag : 0) | (notice.hasReply ? hasReplyFlag : 0));
+    writer.u32(notice.count);
+  }
+  return { code: causeCodes[notice.type], data: writer.finish() };
+}
+
+/** @returns undefined for any other cause, and for a malformed notice */
+export function commitNoticeOfCause({ code, data }: ErrorCause): CommitNotice | undefined {
+  if (code === causeCodes['end-of-messages']) return { type: 'end-of-messages' };
+  if (code !== causeCodes.commit || data.length < commitBytes) return undefined;
+  const reader = new ByteReader(data);
+  const flags = reader.u32();
+  return {
+    type: 'commit',
+    count: reader.u32(),
+    hasCookie: (flags & hasCookieFlag) !== 0,
+    hasReply: (flags & hasReplyFlag) !== 0,
+  };
+}
