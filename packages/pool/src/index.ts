@@ -13,6 +13,7 @@ export type {
 } from './pool-element/pool-element-options.ts';
 export { ServedSession } from './pool-element/served-session.ts';
 export type {
+  CommitOptions,
   ServedSessionClosed,
   ServedSessionEndReason,
   ServedSessionEvents,

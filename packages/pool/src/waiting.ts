@@ -70,6 +70,8 @@ export interface Wait {
   readonly obstacle: () => Obstacle;
   /** Called when the time is over. If it makes the promise settle at once, that counts. */
   readonly lastChance?: () => void;
+  /** Called at the moment of the timeout or abort, before anything else can settle the promise. */
+  readonly onGivenUp?: (() => void) | undefined;
   /** After this time the log explains why it is still waiting. Default 1,500. */
   readonly explainAfterMs?: number;
 }
@@ -81,13 +83,17 @@ export interface Wait {
 export async function waitFor<T>(host: Host, promise: Promise<T>, wait: Wait): Promise<T> {
   const { what, timeoutMs, signal, obstacle, explainAfterMs = defaultExplainAfterMs } = wait;
   const givenUp = deferred<never>();
+  const fail = (error: RSerPoolError): void => {
+    givenUp.reject(error);
+    wait.onGivenUp?.();
+  };
   const explain = (): void => {
     const { event, text } = obstacle();
     host.log('warn', event, { text: `${text}; still trying`, for: what });
   };
   const giveUp = (): void => {
     const { text, ...others } = obstacle();
-    givenUp.reject(obstacleError(what, { ...others, text: `${text}; gave up after ${timeoutMs} ms` }));
+    fail(obstacleError(what, { ...others, text: `${text}; gave up after ${timeoutMs} ms` }));
   };
   const timers = [
     host.setTimer(explainAfterMs, explain),
@@ -97,7 +103,7 @@ export async function waitFor<T>(host: Host, promise: Promise<T>, wait: Wait): P
       setImmediate(giveUp);
     }),
   ];
-  const unsubscribe = onAbort(signal, () => givenUp.reject(abortedError(what, signal)));
+  const unsubscribe = onAbort(signal, () => fail(abortedError(what, signal)));
   try {
     return await Promise.race([promise, givenUp.promise]);
   } finally {

@@ -3,7 +3,10 @@ import type { PolicyModule, PoolElementOptions } from '@rserpool/pool';
 import { PolicyReporter, consoleLog } from '@rserpool/pool/internal';
 
 /** Options of every service. */
-export type ServiceOptions = Omit<PoolElementOptions, 'pool' | 'serve' | 'maxSessions' | 'capacity'> & {
+export type ServiceOptions = Omit<
+  PoolElementOptions,
+  'pool' | 'serve' | 'maxSessions' | 'capacity' | 'commits'
+> & {
   /** Default: the pool that RSPLIB uses for this service. */
   readonly pool?: string;
   /** Maximum number of sessions. Further clients go to other elements. With a least-used policy, the load is sessions / maxSessions. Default 100. */

@@ -1,3 +1,4 @@
+import { messageOverheadBytes } from '@rserpool/core';
 import type { Association, Message } from '@rserpool/core';
 import { copyMessageData, Inbox } from '@rserpool/transport';
 import { textFromBytes } from '@rserpool/wire';
@@ -39,6 +40,16 @@ export function incomingMessages(
     highWater: 1,
     source,
     processingTimeoutMs,
+  });
+}
+
+/** As {@link incomingMessages}, for a client with commits. Its commits arrive behind the replies, which it may read only after its close. */
+export function incomingReplies(source: Pick<Association, 'pause' | 'resume'>): Inbox<ApplicationMessage> {
+  return new Inbox({
+    costOf: ({ data }) => data.length + messageOverheadBytes,
+    highWater: 16 * 1024 * 1024,
+    source,
+    processingTimeoutMs: undefined,
   });
 }
 

@@ -128,6 +128,11 @@ export interface PoolElementOptions
    */
   readonly serve?: ((session: ServedSession) => void | Promise<void>) | undefined;
   /**
+   * The function `serve` confirms each message with `session.commit`, so that a session's state includes every message once, through any
+   * failover. Clients need the same option; others are rejected. Default: false.
+   */
+  readonly commits?: boolean | undefined;
+  /**
    * In place of `serve`: the address of another program to register, such as `udp:5060`, `tcp:10.0.0.7:8080` or `sctp:7000`. Clients find
    * the program with `PoolUser.resolve`, and connect to it themselves. A program on another host needs the role `advertise`.
    *
@@ -166,7 +171,8 @@ export interface PoolElementOptions
   /**
    * After a client has closed its session, the time that the function `serve` gets for each remaining message. Then the session's signal is
    * aborted, and `send` fails. Set it above your slowest message. If you set it, the signal also waits that long for `serve` to return after
-   * its loop. A drain waits that long for `serve` to return, whichever side has closed the session. It has no effect on calls.
+   * its loop. A drain waits that long for `serve` to return, whichever side has closed the session. It has no effect on calls, and
+   * does not limit uncommitted messages.
    * Default: 5,000, but 1,000 for a last message that is already being processed when the client closes.
    */
   readonly processingTimeoutMs?: number | undefined;
@@ -189,7 +195,8 @@ export interface PoolElementOptions
 /** Sessions of an element, unless `maxSessions` says otherwise. */
 export const defaultMaxSessions = 10_000;
 
-export const poolElementChecks: Checks<PoolElementOptions> = {
+/** Also for RPC, which has no commits. */
+export const poolElementChecks: Checks<Omit<PoolElementOptions, 'commits'>> = {
   ...clientChecks,
   pool: poolName,
   timeoutMs: milliseconds,
@@ -231,9 +238,12 @@ export const poolElementChecks: Checks<PoolElementOptions> = {
   deregistrationTimeoutMs: milliseconds,
 };
 
+export const registerChecks: Checks<PoolElementOptions> = { ...poolElementChecks, commits: flag };
+
 /** Options that are for sessions, which an existing server does not have. */
 const sessionOptions = [
   'serve',
+  'commits',
   'listen',
   'cookies',
   'maxSessions',

@@ -43,7 +43,7 @@ import {
   checkPolicyOptions,
   checkServing,
   defaultMaxSessions,
-  poolElementChecks,
+  registerChecks,
 } from './pool-element-options.ts';
 import type { PoolElementOptions } from './pool-element-options.ts';
 import { PolicyUpdates } from './policy-updates.ts';
@@ -54,7 +54,7 @@ import { Registration } from './registration.ts';
 import type { Whereabouts } from './registration.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { ServedSession } from './served-session.ts';
-import type { SessionSettings } from './served-session.ts';
+import type { SessionSettings } from './serving-mode.ts';
 import { FinishingSessions } from './finishing-sessions.ts';
 import { drainSessions, waitUntilEmpty, workShare } from './session-drain.ts';
 import { udpPortOf } from '../network/transports.ts';
@@ -127,7 +127,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       seal: elementSeal(options, network),
       isDraining: () => !this.#service.acceptsSessions,
       history: new CookieHistory(),
-      ...pick(options, ['profile', 'idleTimeoutMs', 'processingTimeoutMs']),
+      ...pick(options, ['profile', 'commits', 'idleTimeoutMs', 'processingTimeoutMs']),
       ...pick(options.timing ?? {}, ['closeTimeoutMs']),
     };
     this.#service = new ElementService(options, {
@@ -183,7 +183,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     check?: ServerCheck,
     layer = plainSessions,
   ): Promise<PoolElement> {
-    const checked = checkOptions('PoolElement.register', given, poolElementChecks, ['pool']);
+    const checked = checkOptions('PoolElement.register', given, registerChecks, ['pool']);
     const options = withClientEnvironment(checked, elementVariables);
     const { service, listen, asapListen, asapIn = 'main' } = options;
     checkServing(options);

@@ -34,6 +34,11 @@ export class RestoredState {
     return this.#parts;
   }
 
+  /** Lets the getter return the state before its event is emitted. */
+  preset(bytes: Uint8Array): void {
+    this.#bytes = bytes;
+  }
+
   onRestored(bytes: Uint8Array, origin: CookieOrigin | undefined, parts: StateParts | undefined): void {
     this.#bytes = bytes;
     this.#parts = parts;

@@ -33,3 +33,14 @@ export interface ServedSessionEvents {
   /** The session is over at this element, and the loop has read its messages. The argument lists those that the user did not receive. */
   end: [reason: DownReason, undelivered: readonly Message[]];
 }
+
+/** Options of {@link ServedSession.commit}. */
+export interface CommitOptions {
+  /**
+   * The session's state, up to 65,452 bytes. It must include the messages that are committed so far, with this call, and no later ones.
+   * Default: the client keeps the previous state.
+   */
+  readonly state?: Uint8Array | undefined;
+  /** Answers the last of the messages. It resolves the client's `request`, or else reaches its `for await` loop. Default: no reply. */
+  readonly reply?: Uint8Array | string | undefined;
+}

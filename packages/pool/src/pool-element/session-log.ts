@@ -39,6 +39,11 @@ export class SessionLog {
     if (count > 0) this.write(level, 'messages not delivered', text);
   }
 
+  messagesNotCommitted(count: number): void {
+    const text = `the session ended with ${count} messages read but not committed, so they can run again; 'serve' must pass every message to session.commit before it returns, including the last batch after its loop. If a drain has cut it off, give 'drain' more time`;
+    if (count > 0) this.write('warn', 'messages not committed', text);
+  }
+
   stateNotDelivered(): void {
     const text =
       "a state did not reach the client, because it was saved too long after the server's close, or a reply was dropped; the next server continues from an earlier state. Save after each message, and give 'drain' and 'processingTimeoutMs' more time";

@@ -43,7 +43,7 @@ import { resolutionError } from './resolution-error.ts';
 import { RegistrarAttempts } from '../network/registrar-attempts.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { Session } from './session.ts';
-import { sessionChecks } from './session-options.ts';
+import { checkCommitOptions, sessionChecks } from './session-options.ts';
 import type { SessionOptions } from './session-options.ts';
 import { chooseTransport } from '../network/transport-choice.ts';
 import { policiesCheck } from '../policies/policy-module.ts';
@@ -271,6 +271,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
       waitForPool = waitsForPool(options, this.#options),
       ...behaviour
     } = checkOptions('openSession', options, sessionChecks);
+    checkCommitOptions(behaviour);
     const { network } = await this.#start();
     const what = `pool '${pool}'`;
     const unknown = deferred<never>();

@@ -10,6 +10,7 @@ import {
   number,
   optionSet,
   uint32,
+  wrongArgument,
 } from '../options/check-options.ts';
 import type { Checks, OrUndefined } from '../options/check-options.ts';
 
@@ -28,6 +29,16 @@ export interface SessionOptions extends OrUndefined<
     | 'maxDeliveryAttempts'
   >
 > {
+  /**
+   * Keeps each message until a server has committed it, and resends it after a failover. So the session's state includes every message once,
+   * in order, or `close()` lists it as undelivered. The pool's servers need the same option. Default: false.
+   */
+  readonly commits?: boolean | undefined;
+  /**
+   * With `commits`: if `send` or `close` waits this long without a commit, the server counts as failed. Set it above the time of your
+   * slowest batch. `close` also waits this long for a server. Default: 30,000.
+   */
+  readonly commitTimeoutMs?: number | undefined;
   /**
    * Opening the session fails if no server is connected after this time. Default: `deadlineMs` if that is set, no limit if `signal` is set,
    * and else 5,000.
@@ -61,6 +72,8 @@ export const sessionChecks: Checks<SessionOptions> = {
   maxQueuedMessages: number(1),
   maxQueuedBytes: number(1),
   resend: flag,
+  commits: flag,
+  commitTimeoutMs: number(1, ' of milliseconds'),
   maxDeliveryAttempts: number(1),
   timeoutMs: milliseconds,
   waitForPool: flag,
@@ -68,6 +81,26 @@ export const sessionChecks: Checks<SessionOptions> = {
   orderFailoverEvents: flag,
   signal: abortSignal,
 };
+
+/** @throws RSerPoolError invalid-argument for options that contradict the session's mode */
+export function checkCommitOptions({ commits, commitTimeoutMs, deriveState, resend }: SessionOptions): void {
+  if (commits !== true) {
+    if (commitTimeoutMs === undefined) return;
+    throw wrongArgument('commitTimeoutMs', "nothing, unless you also set 'commits: true'", commitTimeoutMs);
+  }
+  if (deriveState !== undefined)
+    throw wrongArgument(
+      'deriveState',
+      "nothing, since with 'commits' only the server changes the state (remove one of the two options)",
+      deriveState,
+    );
+  if (resend === false)
+    throw wrongArgument(
+      'resend',
+      "nothing, since 'commits' always resends uncommitted messages (remove one of the two options)",
+      resend,
+    );
+}
 
 /** Options of {@link Session.request}. */
 export interface RequestOptions extends OrUndefined<SendOptions> {

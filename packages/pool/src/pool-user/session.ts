@@ -10,16 +10,18 @@ import type {
   ReadableParts,
   SessionClosed,
   SessionElement,
-  SessionEngineOptions,
   SessionHandler,
   SessionState,
 } from '@rserpool/core';
+import { CommitSessionEngine } from '@rserpool/core/internal';
+import type { CommitSessionOptions } from '@rserpool/core/internal';
 import { AsyncContext, EventDispatcher, LateSends, onAbort } from '@rserpool/transport';
 import type { Inbox } from '@rserpool/transport';
 import {
   applicationMessage,
   ignoredSignalCheck,
   incomingMessages,
+  incomingReplies,
   outgoingMessage,
 } from '../messages/application-message.ts';
 import type { ApplicationMessage, SendOptions } from '../messages/application-message.ts';
@@ -27,9 +29,19 @@ import { formatThrown } from '../format-thrown.ts';
 import { checkOptions } from '../options/check-options.ts';
 import { requestChecks } from './session-options.ts';
 import type { RequestOptions, SessionOptions } from './session-options.ts';
-import { abortedError, deferred, obstacleError, waitFor } from '../waiting.ts';
+import { abortedError, deferred, waitFor } from '../waiting.ts';
 import type { Deferred, Obstacle } from '../waiting.ts';
 import type { ElementAttempts } from './element-attempts.ts';
+import { copyElement, copyFailover } from './event-copies.ts';
+import {
+  closedError,
+  commitsRequiredText,
+  inUse,
+  rejectionText,
+  requestGivenUp,
+  sessionClosed,
+  undeliveredText,
+} from './session-errors.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { SendQueue } from '../messages/send-queue.ts';
 import { copyOfParts, fillInDerived } from '../messages/state-parts.ts';
@@ -57,7 +69,9 @@ const defaultRequestTimeoutMs = 30_000;
  * The client's side of a session of the message API, from `PoolUser.openSession`. If its server fails, the session fails over to
  * another server of the pool, which gets the last saved state before any message.
  *
- * Use {@link request} if the server answers each message with exactly one message, and otherwise {@link send} and `for await`.
+ * With the option `commits`, the session keeps each message until a server has committed it, and resends all others after a failover.
+ *
+ * Without it, use {@link request} if the server answers each message with exactly one message, and otherwise {@link send} and `for await`.
  * Messages arrive whole, and in order within a stream. A failover resends an unanswered request. It resends undelivered messages of
  * `send` only with the option `resend`; the event 'disconnect' lists them (RFC 5352 sections 6.5.1, 6.6 and 6.7).
  * @example
@@ -79,7 +93,7 @@ export class Session
   extends EventEmitter<SessionEvents>
   implements AsyncIterable<ApplicationMessage>, AsyncDisposable
 {
-  readonly #engine: SessionEngine;
+  readonly #engine: SessionEngine | CommitSessionEngine;
   readonly #inbox: Inbox<ApplicationMessage>;
   readonly #sending: SendQueue;
   readonly #checkSendOptions = ignoredSignalCheck((event, text) => this.#warn(event, text));
@@ -100,12 +114,13 @@ export class Session
   readonly #requests = new Set<Deferred<Message>>();
   /** A `for await` loop is reading the session. */
   #iterating = false;
-  /** Why no further request can be answered. */
+  /** Why no further request is accepted. */
   #end: RSerPoolError | undefined;
   /** Set from a failure of the session until the event 'close'. */
   #lateSends: LateSends<Message> | undefined;
   /** Why the session has left its last server. */
   #lastDeparture: FailoverReason | undefined;
+  #rejectionText = rejectionText;
   /** Why the session has aborted itself. */
   #failure: RSerPoolError | undefined;
   #layer: SessionHandler | undefined;
@@ -116,8 +131,8 @@ export class Session
 
   /** Use {@link PoolUser.openSession}. @internal */
   constructor(
-    options: Omit<SessionEngineOptions, 'selector' | 'connectElement'> &
-      Pick<SessionOptions, 'deriveState' | 'orderFailoverEvents'>,
+    options: Omit<CommitSessionOptions, 'selector' | 'connectElement'> &
+      Pick<SessionOptions, 'deriveState' | 'orderFailoverEvents' | 'commits'>,
     attempts: Attempts,
     signal: AbortSignal | undefined,
   ) {
@@ -128,8 +143,9 @@ export class Session
     this.#signal = signal;
     this.#opened.promise.catch(() => undefined); // callers that wait for it get the error; everybody else gets 'close'
     const { selector, connect: connectElement } = attempts;
-    this.#engine = new SessionEngine({ ...options, selector, connectElement }, this.#handler());
-    this.#inbox = incomingMessages(this.#engine);
+    const Engine = options.commits === true ? CommitSessionEngine : SessionEngine;
+    this.#engine = new Engine({ ...options, selector, connectElement }, this.#handler());
+    this.#inbox = this.#hasCommits ? incomingReplies(this.#engine) : incomingMessages(this.#engine);
     this.#sending = new SendQueue((message) => this.#engine.send(message));
     this.#engine.open();
     this.#unsubscribe = onAbort(signal, () => this.abort());
@@ -144,18 +160,23 @@ export class Session
    * Hands the session to an engine that stands on it, which gets all messages and everything else that happens from now on. @internal
    */
   carry(layer: SessionHandler): SessionEngine {
+    if (this.#engine instanceof CommitSessionEngine)
+      throw new RSerPoolError(ErrorCode.invalidArgument, "this service has no option 'commits'");
     this.#layer = layer;
     return this.#engine;
   }
 
   /** Why the session has no element yet. @internal */
   get obstacle(): Obstacle {
-    return this.#attempts.obstacle;
+    const { obstacle } = this.#attempts;
+    const text = this.#engine instanceof CommitSessionEngine ? this.#engine.problem : undefined;
+    if (text === undefined || obstacle.code === ErrorCode.accessDenied) return obstacle;
+    return { code: ErrorCode.noElement, event: 'no progress', text };
   }
 
   /** See {@link SessionEngine.useBackup}. @internal */
   useBackup(): void {
-    this.#engine.useBackup();
+    if (this.#engine instanceof SessionEngine) this.#engine.useBackup();
   }
 
   /** The network paths to the element, with state, round trip and bytes. Empty with TCP and the kernel's SCTP. */
@@ -204,6 +225,9 @@ export class Session
    *
    * If a sent request times out or is aborted, the session fails over, so that a late reply is never mistaken for that of the next
    * request.
+   *
+   * With `commits`, a request resolves with the reply of its commit, or with empty data if that has none. It changes the state once if it
+   * resolves, and not at all if it rejects. Requests are then pipelined, and keep their order with `send`.
    * @throws `RSerPoolError` with the code `timeout` if no reply arrives within `timeoutMs`; `no-element` if all delivery attempts fail;
    * `in-use` while a `for await` loop reads the session; `aborted`, `closed` or `invalid-argument`.
    * @example
@@ -224,18 +248,13 @@ export class Session
       ...sendOptions
     } = checkOptions('request', options, requestChecks);
     if (this.#end !== undefined) throw this.#end;
-    if (this.#iterating) throw inUse(what, 'a `for await` loop reads this session and would take the reply');
+    if (this.#iterating && !this.#hasCommits)
+      throw inUse(what, 'a `for await` loop reads this session and would take the reply');
     if (signal?.aborted === true) throw abortedError(what, signal);
     const callerContext = AsyncContext.capture();
     const reply = deferred<Message>();
     const onReply = (message: Message | undefined): void => {
-      if (message === undefined)
-        reply.reject(
-          new RSerPoolError(
-            ErrorCode.noElement,
-            `${what}: every server failed on the request, so it is not retried again (maxDeliveryAttempts); check the servers' logs`,
-          ),
-        );
+      if (message === undefined) reply.reject(requestGivenUp(what));
       else if (this.#derive(message, callerContext)) reply.resolve(message);
     };
     let cancel: (() => void) | undefined;
@@ -247,7 +266,8 @@ export class Session
         onSendError: (thrown) => reply.reject(RSerPoolError.from(thrown)),
       });
       const wait = { what, timeoutMs, signal, obstacle: () => this.#noReply(), explainAfterMs: Infinity };
-      return applicationMessage(await waitFor(this.#host, reply.promise, wait));
+      const onGivenUp = this.#hasCommits ? cancel : undefined;
+      return applicationMessage(await waitFor(this.#host, reply.promise, { ...wait, onGivenUp }));
     } catch (thrown) {
       throw RSerPoolError.from(thrown);
     } finally {
@@ -271,6 +291,9 @@ export class Session
    * keeps taking messages, and gives up after `timing.closeTimeoutMs` without progress.
    *
    * An empty `undelivered` means that the messages have arrived, not that the server has processed them. Only a reply proves that.
+   *
+   * With `commits`, it instead waits until all messages and requests are committed, with failover. `undelivered` then lists exactly the
+   * messages that the state does not include.
    * @returns the event 'close', which lists the undelivered messages; it never rejects. It is also typed `void`, so it fits a `Promise<void>`.
    */
   // oxlint-disable-next-line typescript/no-invalid-void-type -- released programs use the result as `void`
@@ -279,9 +302,15 @@ export class Session
   // oxlint-disable-next-line typescript/no-invalid-void-type -- as above
   close<Result extends void>(): Promise<Result>;
   async close(): Promise<SessionClosed> {
-    if (this.#end === undefined) this.#sending.handOver((message) => this.#engine.queueBeforeClose(message));
-    this.#engine.close({ retriesRejected: this.#layer === undefined });
-    this.#endRequests();
+    const engine = this.#engine;
+    if (engine instanceof CommitSessionEngine) {
+      engine.close();
+      this.#end ??= sessionClosed(this.#attempts.what);
+    } else {
+      if (this.#end === undefined) this.#sending.handOver((message) => engine.queueBeforeClose(message));
+      engine.close({ retriesRejected: this.#layer === undefined });
+      this.#endRequests();
+    }
     const event = await this.#closed.promise;
     this.#inbox.closedByApplication();
     return event;
@@ -298,7 +327,7 @@ export class Session
     const reader = this.#inbox.reader();
     return {
       next: () => {
-        if (this.#requests.size > 0)
+        if (this.#requests.size > 0 && !this.#hasCommits)
           return Promise.reject(inUse(this.#attempts.what, 'a request waits for the next message'));
         this.#iterating = true;
         return reader.next();
@@ -336,6 +365,7 @@ export class Session
       // The event 'failover' lists the messages too, so its listener may resend them.
       discardsUndelivered: () => this.#logsUndelivered && this.listenerCount('failover') === 0,
       onMessagesInDoubt: (count, reason) => this.#warnOfDoubt(count, reason),
+      onCommitsRequired: () => this.#onCommitsRequired(),
       onFailover: (event) => {
         resumed = deferred();
         void waitFor(this.#host, resumed.promise, {
@@ -370,6 +400,10 @@ export class Session
     };
   }
 
+  get #hasCommits(): boolean {
+    return this.#engine instanceof CommitSessionEngine;
+  }
+
   get #logsUndelivered(): boolean {
     return this.#hasSent && this.#options.resend !== true && this.listenerCount('disconnect') === 0;
   }
@@ -380,10 +414,15 @@ export class Session
     this.#host.log('warn', 'messages may be lost', { text, count, for: this.#attempts.what });
   }
 
+  #onCommitsRequired(): void {
+    if (this.#rejectionText !== commitsRequiredText) this.#warn('commits required', commitsRequiredText);
+    this.#rejectionText = commitsRequiredText;
+  }
+
   #onFailover(event: FailoverStarted): void {
     const { reason, undelivered } = event;
     this.#lastDeparture = reason;
-    if (reason === 'aborted' && this.#hasSent)
+    if (reason === 'aborted' && this.#hasSent && !this.#hasCommits)
       this.#warn(
         'an element aborted a session',
         'the server may not have processed all messages; resend those that it has not answered',
@@ -410,17 +449,15 @@ export class Session
     const error =
       this.#failure ?? closedError(event, this.#attempts.what, this.#failoverObstacle(), this.#signal);
     if (code !== 'aborted' && undelivered.length > 0 && this.#hasSent)
-      this.#warn(
-        'messages not delivered',
-        `the session ended (${code}) before a server had accepted ${undelivered.length} of its messages; the 'close' event lists them in 'undelivered'`,
-      );
+      this.#warn('messages not delivered', undeliveredText(event, this.#hasCommits ? error : undefined));
     this.#unsubscribe();
     this.#opened.reject(
       error ?? new RSerPoolError(ErrorCode.closed, 'the session was closed before it was open'),
     );
     this.#sending.end(error, undelivered);
     this.#endRequests(error);
-    if (error !== undefined) this.#lateSends = new LateSends(this.#inbox, undelivered, 'failed');
+    if (error !== undefined && !this.#hasCommits)
+      this.#lateSends = new LateSends(this.#inbox, undelivered, 'failed');
     this.#closed.resolve(event);
     this.#layer?.onClosed(event);
     this.#inbox.pushEvent({
@@ -455,62 +492,27 @@ export class Session
   }
 
   #endRequests(error?: RSerPoolError): void {
-    this.#end ??=
-      error ??
-      new RSerPoolError(
-        ErrorCode.closed,
-        `${this.#attempts.what}: the session is closed; open a new one with 'openSession'`,
-      );
-    for (const request of this.#requests) request.reject(this.#end);
+    this.#end ??= error ?? sessionClosed(this.#attempts.what);
+    for (const request of this.#requests) request.reject(error ?? this.#end);
   }
 
   /** Why the session has no server. After a rejection, that comes first, because the pool's servers are up. */
   #failoverObstacle(): Obstacle {
-    const { obstacle } = this.#attempts;
+    const { obstacle } = this;
     if (this.#lastDeparture !== 'rejected' || this.#layer !== undefined) return obstacle;
-    const rejection =
-      'servers have rejected the session, because they are full or do not accept its state, which may have expired or need another state key';
-    return { ...obstacle, text: `${rejection}; ${obstacle.text}` };
+    return { ...obstacle, text: `${this.#rejectionText}; ${obstacle.text}` };
   }
 
   #noReply(): Obstacle {
     const { element } = this.#engine.state;
     const { event, text } = this.#failoverObstacle();
+    const lapse = this.#hasCommits
+      ? "has not committed the request; 'serve' must pass it to session.commit without waiting for further messages"
+      : 'has not answered';
     return {
       code: ErrorCode.timeout,
       event: 'no reply',
-      text: element === undefined ? `${event}: ${text}` : `element ${element.elementId} has not answered`,
+      text: element === undefined ? `${event}: ${text}` : `element ${element.elementId} ${lapse}`,
     };
   }
-}
-
-function copyElement(element: SessionElement): SessionElement {
-  return { ...element, transport: { ...element.transport, addresses: [...element.transport.addresses] } };
-}
-
-/** The engine keeps using the originals: it sends the messages again, and the addresses belong to the cache. */
-function copyFailover<Event extends FailoverStarted>(event: Event): Event {
-  const copies = new Map(
-    event.undelivered.map((message) => [message, outgoingMessage(message.data, message)]),
-  );
-  const notResent = event.notResent.map((message) => copies.get(message) ?? message);
-  return { ...event, from: copyElement(event.from), undelivered: [...copies.values()], notResent };
-}
-
-function inUse(what: string, why: string): RSerPoolError {
-  return new RSerPoolError(ErrorCode.inUse, `${what}: ${why}: use either \`request\` or \`for await\``);
-}
-
-function closedError(
-  { code }: SessionClosed,
-  what: string,
-  obstacle: Obstacle,
-  signal: AbortSignal | undefined,
-): RSerPoolError | undefined {
-  if (code === 'closed') return undefined;
-  if (code === 'aborted')
-    return new RSerPoolError(ErrorCode.aborted, `${what}: the session was aborted`, {
-      cause: signal?.reason,
-    });
-  return obstacleError(what, obstacle);
 }

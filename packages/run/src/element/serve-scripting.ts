@@ -14,7 +14,10 @@ import { newWorkshop, scratchCheck } from './workshop.ts';
 /** The pool of the scripting service, as in RSPLIB. */
 export const scriptingPool = 'ScriptingPool';
 
-export interface ScriptingServiceOptions extends Omit<PoolElementOptions, 'pool' | 'serve' | 'service'> {
+export interface ScriptingServiceOptions extends Omit<
+  PoolElementOptions,
+  'pool' | 'serve' | 'service' | 'commits'
+> {
   /** Default {@link scriptingPool}. */
   readonly pool?: string;
   /** Job slots. Default: the number of CPUs, within the quota of a container. */

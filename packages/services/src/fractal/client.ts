@@ -17,7 +17,7 @@ export const mandelbrotSet: FractalParameters = {
   n: 2,
 };
 
-export interface FractalClientOptions extends Omit<SessionOptions, 'resend'> {
+export interface FractalClientOptions extends Omit<SessionOptions, 'resend' | 'commits' | 'commitTimeoutMs'> {
   /** Default: {@link fractalPool}. */
   readonly pool?: string;
   /** Is called with the session before the picture begins, for its events. */

@@ -19,7 +19,10 @@ export interface PingPongClientOptions {
   /** Payload of each ping. Default 0. */
   readonly dataBytes?: number;
   /** Other options of the session. */
-  readonly session?: Omit<SessionOptions, 'resend' | 'silenceTimeoutMs' | 'signal'>;
+  readonly session?: Omit<
+    SessionOptions,
+    'resend' | 'commits' | 'commitTimeoutMs' | 'silenceTimeoutMs' | 'signal'
+  >;
 }
 
 export interface PingPongClientEvents {

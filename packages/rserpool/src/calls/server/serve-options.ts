@@ -114,7 +114,9 @@ type KeyOf<H> = H extends new () => unknown ? any : 'unknown';
 
 /** Options of {@link serve}; all are optional. */
 export interface ServeOptions<H = object, Context = never>
-  extends ServiceOptions<H, Context>, Omit<PoolElementOptions, 'pool' | 'serve' | 'service' | 'cookies'> {
+  extends
+    ServiceOptions<H, Context>,
+    Omit<PoolElementOptions, 'pool' | 'serve' | 'service' | 'cookies' | 'commits'> {
   /**
    * The state key, which encrypts the cookies and tokens of sessions: 64 hexadecimal digits, as `openssl rand -hex 32` prints them. All
    * servers of the pool need the same state key. To replace it, give all servers `old,new`, then `new,old`, then `new`. A server of a class

@@ -1,0 +1,271 @@
+import { servedSessionDefaults } from '@rserpool/core';
+import type { Association, DownReason, Message, Timer } from '@rserpool/core';
+import { ServedCommitSession } from '@rserpool/core/internal';
+import type { CommitParts } from '@rserpool/core/internal';
+import { AsyncContext } from '@rserpool/transport';
+import type { Inbox } from '@rserpool/transport';
+import { formatThrown } from '../format-thrown.ts';
+import { applicationMessage, incomingMessages, outgoingMessage } from '../messages/application-message.ts';
+import type { ApplicationMessage } from '../messages/application-message.ts';
+import { cappedState, isBytes, stateTooLarge } from '../messages/state-parts.ts';
+import { check, checkExactOptions } from '../options/check-options.ts';
+import type { Checks } from '../options/check-options.ts';
+import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+import { deferred } from '../waiting.ts';
+import type { Deferred } from '../waiting.ts';
+import { CommitOrder } from './commit-order.ts';
+import type { CommitOptions, ServedSessionClosed, ServedSessionEndReason } from './served-session-types.ts';
+import { endReasonOf } from './serving-mode.ts';
+import type { ServingMode, SessionParts } from './serving-mode.ts';
+
+const commitChecks: Checks<CommitOptions> = {
+  state: check('a Uint8Array, such as Buffer.from(JSON.stringify(state))', isBytes),
+  reply: (value) => value, // checked when it is copied
+};
+
+/**
+ * Serves a session with commits. Whenever the session is to move, the unread messages are dropped, since the client still has them.
+ * @internal
+ */
+export class CommitServing implements ServingMode {
+  readonly engine: ServedCommitSession;
+  readonly inbox: Inbox<ApplicationMessage>;
+  readonly #session: SessionParts;
+  readonly #order = new CommitOrder();
+  readonly #closed = deferred<ServedSessionClosed>();
+  /** What the application has sent after the engine's end. */
+  readonly #unsent: Message[] = [];
+  #endReason: ServedSessionEndReason | undefined;
+  #serve: (() => unknown) | undefined;
+  /** Set when the session begins. Resolves when `serve` has returned. */
+  #served: Promise<void> | undefined;
+  #isServing = false;
+  #droppedCount = 0;
+  /** The messages whose commit was sent. */
+  #committedCount = 0;
+  /** Set while senders wait for room. */
+  #room: Deferred<void> | undefined;
+  /** Runs while a close waits for `serve` to return. */
+  #closeTimer: Timer | undefined;
+
+  constructor(association: Association, session: SessionParts) {
+    this.#session = session;
+    this.engine = new ServedCommitSession(association, session.settings, {
+      onNewSession: () => this.#begin(),
+      onState: (state, origin) => {
+        session.restored.preset(state);
+        this.#begin();
+        session.restored.onRestored(state, origin, undefined);
+      },
+      onStateRefused: (reason) => {
+        this.#endLoop('closed-by-server');
+        this.#begin();
+        session.restored.onRefused(reason);
+      },
+      onSealFailed: (thrown) => this.#fail(thrown, 'cookies threw'),
+      onMessage: (received) => {
+        const message = applicationMessage(received);
+        this.#order.onReceived(message);
+        this.inbox.push(message);
+      },
+      onMessagesEnded: () => {
+        this.#endReason = 'closed';
+        this.inbox.end();
+      },
+      onCloseAcknowledged: () => this.#closed.resolve({ reason: 'closed-by-server', undelivered: [] }),
+      onWritable: () => this.#releaseSenders(),
+      onDown: (reason, undelivered) => this.#onDown(reason, undelivered),
+    });
+    this.inbox = incomingMessages(this.engine);
+  }
+
+  get endReason(): ServedSessionEndReason | undefined {
+    return this.#endReason;
+  }
+
+  get mayFinishWork(): boolean {
+    return this.#endReason === 'closed' || (this.engine.localEnd === 'closed' && this.#readCount > 0);
+  }
+
+  /** Calls `serve` only when the client has agreed to commits and its state has arrived. */
+  async serve(serve: () => unknown): Promise<void> {
+    this.#serve = serve;
+    await this.#session.ended.promise;
+    await this.#served;
+  }
+
+  carry(): never {
+    throw invalidArgument("commits: this service has its own protocol; remove the option 'commits'");
+  }
+
+  onListenerFailed(thrown: unknown, listener: string): void {
+    if (!this.#isEndOfSession(thrown)) this.#fail(thrown, 'listener threw', { listener });
+  }
+
+  async send(message: Message): Promise<void> {
+    this.#session.over.signal.throwIfAborted();
+    try {
+      this.engine.send(message);
+    } catch (thrown) {
+      throw RSerPoolError.from(thrown);
+    }
+    if (this.engine.hasEnded) this.#unsent.push(message);
+    // Without a wait after the end, a loop of sends would keep the connection from closing.
+    if (this.engine.hasEnded || this.engine.isCongested) await this.#waitForRoom();
+  }
+
+  saveState(): never {
+    throw invalidArgument(
+      "saveState: with the option 'commits', a state belongs to the messages that it includes; use session.commit(message, { state })",
+    );
+  }
+
+  commit(given: ApplicationMessage | readonly ApplicationMessage[], options: CommitOptions): Promise<void> {
+    const messages = (Array.isArray(given) ? given : [given]) as readonly ApplicationMessage[];
+    const { state, reply } = checkExactOptions('commit', options, commitChecks);
+    this.#order.check(messages);
+    if (messages.length === 0) {
+      if (reply === undefined) return Promise.resolve();
+      throw invalidArgument(
+        'commit: a reply needs a message to answer, but the array is empty; skip the commit of an empty batch, or use session.send',
+      );
+    }
+    const replyMessage = reply === undefined ? undefined : outgoingMessage(reply, {}, 'reply');
+    this.#sendCommit(messages.length, { state, reply: replyMessage });
+    this.#order.onCommitted(messages.length);
+    if (state !== undefined) this.#session.restored.onSaved();
+    return this.engine.isCongested && !this.engine.hasEnded ? this.#waitForRoom() : Promise.resolve();
+  }
+
+  reject(): void {
+    if (!this.engine.hasEnded) this.#endLoop('closed-by-server');
+    this.engine.reject();
+  }
+
+  close(): Promise<ServedSessionClosed> {
+    if (this.engine.hasEnded || this.engine.localEnd !== undefined) return this.#closed.promise;
+    this.engine.beginClose();
+    const hasReadAll = this.#endReason === 'closed' && this.inbox.unreadCount === 0;
+    if (!hasReadAll) this.#endLoop('closed-by-server');
+    if (this.#isServing) this.#limitClose();
+    else this.finishClose();
+    return this.#closed.promise;
+  }
+
+  finishClose(): void {
+    if (this.engine.localEnd === 'closed') this.engine.close();
+  }
+
+  abort(): void {
+    if (!this.engine.hasEnded) this.#endLoop('aborted');
+    this.engine.abort();
+  }
+
+  reportUnfinishedWork(): void {
+    if (this.#isServing && this.#endReason === 'closed') this.#session.log.workUnfinished();
+  }
+
+  get #readCount(): number {
+    return this.inbox.readCount - this.#droppedCount;
+  }
+
+  #begin(): void {
+    const { events } = this.#session;
+    events.context.run(() => {
+      this.#served = this.#runServe();
+      events.context = AsyncContext.capture();
+    });
+  }
+
+  async #runServe(): Promise<void> {
+    this.#isServing = true;
+    try {
+      await this.#serve?.();
+    } catch (thrown) {
+      if (!this.#isEndOfSession(thrown)) this.#fail(thrown, 'serve threw');
+    }
+    this.#isServing = false;
+    this.finishClose();
+  }
+
+  #sendCommit(count: number, { state, reply }: CommitParts): void {
+    let result;
+    try {
+      result = this.engine.commit(count, { state: state && cappedState(state), reply });
+    } catch (thrown) {
+      throw RSerPoolError.from(thrown);
+    }
+    if (result === 'too-large') throw stateTooLarge(state?.length ?? 0);
+    if (result === 'sent') this.#committedCount += count;
+  }
+
+  /** `serve` need not return at all. A drain sets its own limit, but can be called off. */
+  #limitClose(): void {
+    const {
+      host,
+      isDraining,
+      closeTimeoutMs = servedSessionDefaults.closeTimeoutMs,
+    } = this.#session.settings;
+    this.#closeTimer = host.setTimer(closeTimeoutMs, () => {
+      if (isDraining?.() === true) this.#limitClose();
+      else this.finishClose();
+    });
+  }
+
+  #endLoop(reason: ServedSessionEndReason): void {
+    this.#endReason = reason;
+    this.#droppedCount += this.inbox.unreadCount;
+    this.inbox.clear();
+    this.inbox.end();
+  }
+
+  #waitForRoom(): Promise<void> {
+    return (this.#room ??= deferred()).promise;
+  }
+
+  #releaseSenders(): void {
+    this.#room?.resolve();
+    this.#room = undefined;
+  }
+
+  /** Whether an exception only says that the session has ended: a send failed, or the signal stopped some work. */
+  #isEndOfSession(thrown: unknown): boolean {
+    if (!this.#session.over.signal.aborted || !(thrown instanceof Error)) return false;
+    return thrown instanceof RSerPoolError ? thrown.code === ErrorCode.closed : thrown.name === 'AbortError';
+  }
+
+  #fail(thrown: unknown, event: string, fields: { readonly listener?: string } = {}): void {
+    if (!this.engine.hasEnded) this.#endLoop('aborted');
+    this.engine.fail();
+    this.#session.log.write('error', event, formatThrown(thrown), fields);
+    this.#session.hooks.onError?.(thrown);
+  }
+
+  #onDown(downReason: DownReason, unacknowledged: readonly Message[]): void {
+    const { events, log, hooks, over, down, ended, disconnected } = this.#session;
+    const { localEnd } = this.engine;
+    const uncommittedCount = this.#readCount - this.#committedCount;
+    const isComplete = this.#endReason === 'closed' && uncommittedCount === 0;
+    const reason = endReasonOf(downReason, localEnd !== undefined && !isComplete);
+    const undelivered = [...unacknowledged, ...this.#unsent.splice(0)];
+    // After a failure, uncommitted messages are normal.
+    const hasReturned = localEnd === undefined && !this.#isServing;
+    if (hasReturned || localEnd === 'closed') log.messagesNotCommitted(uncommittedCount);
+    log.messagesNotDelivered('info', undelivered.length, reason);
+    this.#closeTimer?.cancel();
+    this.#endLoop(reason);
+    this.#releaseSenders();
+    this.#closed.resolve({ reason, undelivered });
+    down.resolve({ reason, undelivered });
+    const error = new RSerPoolError(ErrorCode.closed, `the session is over: ${downReason}`);
+    events.context.run(() => over.abort(error));
+    hooks.onEnd?.();
+    events.emit('end', downReason, undelivered);
+    ended.resolve();
+    disconnected.resolve();
+  }
+}
+
+function invalidArgument(text: string): RSerPoolError {
+  return new RSerPoolError(ErrorCode.invalidArgument, text);
+}

@@ -1,0 +1,313 @@
+import { ServedSession as ServedSessionEngine } from '@rserpool/core';
+import type { Association, DownReason, Message, ServedSessionHandler, StateParts } from '@rserpool/core';
+import { LateSends } from '@rserpool/transport';
+import type { Inbox } from '@rserpool/transport';
+import { formatThrown } from '../format-thrown.ts';
+import { applicationMessage, incomingMessages } from '../messages/application-message.ts';
+import type { ApplicationMessage } from '../messages/application-message.ts';
+import { SendQueue } from '../messages/send-queue.ts';
+import { cappedParts, cappedState, checkedParts, isBytes, stateTooLarge } from '../messages/state-parts.ts';
+import type { OrUndefined } from '../options/check-options.ts';
+import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+import { deferred, waitAtMost } from '../waiting.ts';
+import type { ServedSessionClosed, ServedSessionEndReason } from './served-session-types.ts';
+import { endReasonOf } from './serving-mode.ts';
+import type { ServingMode, SessionParts } from './serving-mode.ts';
+
+/** After the server's close, the client waits at most this long beyond the event 'end' to learn whether `serve` throws. */
+const outcomeTimeoutMs = 1_000;
+
+type Phase =
+  | { readonly name: 'open' }
+  /** No further message arrives or leaves. The event 'end' waits for the loop to read those that are queued. */
+  | { readonly name: 'ending'; reason: ServedSessionEndReason; readonly lateSends: LateSends<Message> }
+  | { readonly name: 'ended'; reason: ServedSessionEndReason };
+
+interface Application {
+  readonly warnsOfUnread: boolean;
+  listenerCount(name: 'end'): number;
+}
+
+/** Serves a session without commits, in which the progress of the loop decides which messages count as processed. @internal */
+export class PlainServing implements ServingMode {
+  readonly engine: ServedSessionEngine;
+  readonly inbox: Inbox<ApplicationMessage>;
+  readonly #session: SessionParts;
+  readonly #application: Application;
+  readonly #sending: SendQueue;
+  /** Resolves when `serve` has returned, or an ended session is aborted. */
+  readonly #workOver = deferred();
+  /** What the application has sent after its own `close` or `abort`. */
+  readonly #unsent: Message[] = [];
+  #phase: Phase = { name: 'open' };
+  #isServing = false;
+  /** When the application last sent. One that has sent since its last read is streaming, and a client may leave a stream at any time. */
+  #lastSend: 'never' | 'before-last-read' | 'since-last-read' = 'never';
+  /** Received messages that the application will never get. */
+  #droppedCount = 0;
+  #layer: ServedSessionHandler | undefined;
+
+  constructor(association: Association, session: SessionParts, application: Application) {
+    this.#session = session;
+    this.#application = application;
+    this.engine = new ServedSessionEngine(association, session.settings, () => this.#engineHandler());
+    this.inbox = incomingMessages(this.engine, session.settings.processingTimeoutMs);
+    this.#sending = new SendQueue((message) => {
+      if (this.engine.localEnd === undefined) return this.engine.send(message) ? 'sent' : 'wait';
+      this.#unsent.push(message);
+      return 'wait';
+    });
+  }
+
+  get endReason(): ServedSessionEndReason | undefined {
+    return this.#phase.name === 'open' ? undefined : this.#phase.reason;
+  }
+
+  get mayFinishWork(): boolean {
+    if (this.endReason !== 'closed-by-server') return this.endReason === 'closed';
+    return !this.#wasRejected && this.inbox.readCount + this.inbox.unreadCount > 0;
+  }
+
+  carry(layerOn: (engine: ServedSessionEngine) => ServedSessionHandler): void {
+    this.#layer = layerOn(this.engine);
+  }
+
+  onRead(): void {
+    if (this.#lastSend === 'since-last-read') this.#lastSend = 'before-last-read';
+    this.engine.noteFinished();
+  }
+
+  send(message: Message): Promise<void> {
+    if (this.engine.localEnd !== undefined) this.engine.withholdLateState();
+    const phase = this.#phase;
+    if (!this.#session.over.signal.aborted && phase.name !== 'ended') this.#lastSend = 'since-last-read';
+    if (phase.name !== 'ending') return this.#sending.send(message);
+    if (this.#application.listenerCount('end') === 0) {
+      if (phase.reason !== 'closed') return this.#sending.send(message);
+      this.#session.log.replyAfterClose();
+    }
+    phase.lateSends.add(message);
+    return Promise.resolve();
+  }
+
+  saveState(state: Uint8Array | OrUndefined<Partial<StateParts>>): void {
+    this.#session.restored.onSaved();
+    if (isBytes(state)) {
+      if (this.engine.sendCookie(cappedState(state)) === 'too-large') throw stateTooLarge(state.length);
+      return;
+    }
+    const parts = checkedParts(state);
+    try {
+      if (this.engine.sendParts(cappedParts(parts)) !== 'too-large') return;
+    } catch (thrown) {
+      throw RSerPoolError.from(thrown);
+    }
+    throw stateTooLarge(parts.private.length + parts.immutable.length + parts.public.length);
+  }
+
+  commit(): never {
+    const text =
+      "commit: this server has no commits; set 'commits: true' in PoolElement.register and in the client's openSession";
+    throw new RSerPoolError(ErrorCode.invalidArgument, text);
+  }
+
+  reject(): void {
+    this.finishClose();
+    this.engine.reject();
+    if (this.inbox.readCount === 0) this.#dropUnread();
+  }
+
+  close(): Promise<ServedSessionClosed> {
+    const mustResolveEarly = this.#mayFailUnnoticed;
+    this.engine.beginClose();
+    return mustResolveEarly
+      ? Promise.resolve({ reason: 'closed-by-server', undelivered: [] })
+      : this.#session.down.promise;
+  }
+
+  returnQueue(): void {
+    this.engine.returnQueue();
+  }
+
+  finishClose(): void {
+    this.engine.finishClose();
+  }
+
+  abort(): void {
+    this.engine.abort();
+    this.#stopWaiting();
+  }
+
+  reportBacklog(): void {
+    if (!this.#isServing || !this.#reportsUnread) return;
+    this.#reportUnread(0);
+    this.#session.log.messagesStillQueued(this.inbox.unreadCount);
+  }
+
+  reportUnfinishedWork(): void {
+    const { readCount, unreadCount } = this.inbox;
+    if (this.#isServing && !this.#wasRejected && readCount > 0 && unreadCount === 0)
+      this.#session.log.workUnfinished();
+  }
+
+  async serve(serve: () => unknown): Promise<void> {
+    let outcome: 'returned' | 'cancelled' | 'failed' = 'returned';
+    this.#isServing = true;
+    try {
+      await serve();
+      this.#isServing = false;
+      if (!this.inbox.isReading) this.engine.noteFinished();
+    } catch (thrown) {
+      this.#isServing = false;
+      outcome = this.#isEndOfSession(thrown) ? 'cancelled' : 'failed';
+      if (outcome === 'failed') this.#fail(thrown, 'serve threw');
+    }
+    this.#workOver.resolve();
+    await this.#session.ended.promise;
+    const { readCount, unreadCount, isReading } = this.inbox;
+    const wasProcessing = readCount > 0 && this.#lastSend !== 'since-last-read';
+    if (outcome === 'cancelled' && this.endReason === 'closed' && wasProcessing)
+      this.#session.log.workCancelled();
+    // A loop may outlive `serve`.
+    const hasStoppedReading = outcome !== 'returned' || !isReading;
+    this.#reportUnread(hasStoppedReading ? unreadCount : 0);
+  }
+
+  onListenerFailed(thrown: unknown, listener: string): void {
+    if (!this.#isEndOfSession(thrown)) this.#fail(thrown, 'listener threw', { listener });
+  }
+
+  /** The client resends or reports the messages of a rejected session. */
+  get #wasRejected(): boolean {
+    return this.engine.localEnd === 'rejected';
+  }
+
+  /**
+   * A client without receipts, such as one of release 0.5, counts a poison message only if the session is aborted before its close has
+   * completed. So a `serve` that has sent nothing, and may be closing in `finally`, must not wait for the close.
+   */
+  get #mayFailUnnoticed(): boolean {
+    const isClosingOrOpen = this.#phase.name === 'open' && (this.engine.localEnd ?? 'closed') === 'closed';
+    return !this.engine.sendsReceipts && isClosingOrOpen && this.#isServing && this.#lastSend === 'never';
+  }
+
+  get #reportsUnread(): boolean {
+    return this.#layer === undefined && !this.#wasRejected && this.#application.warnsOfUnread;
+  }
+
+  #engineHandler(): ServedSessionHandler {
+    return {
+      onState: (state, origin, change, parts) => {
+        this.#layer?.onState(state, origin, change);
+        this.#session.restored.onRestored(state, origin, parts);
+      },
+      onSealFailed: (thrown) => this.#fail(thrown, 'cookies threw'),
+      onStateRefused: (reason) => {
+        this.#layer?.onStateRefused(reason);
+        this.#session.restored.onRefused(reason);
+      },
+      onMessage: (message) => {
+        if (this.#layer === undefined) this.inbox.push(applicationMessage(message));
+        else {
+          this.#layer.onMessage(message);
+          this.engine.noteFinished();
+        }
+      },
+      unreadCount: () => this.inbox.unreadCount,
+      onUnreadReturned: () => this.#dropUnread(),
+      isCutOff: () =>
+        this.#isServing && this.inbox.hasOpenLoop && this.#session.settings.isDraining?.() === true,
+      onJobInterrupted: () => this.#session.log.jobInterrupted(),
+      onStateDropped: () => this.#session.log.stateNotDelivered(),
+      onMessageDropped: () => {
+        this.#droppedCount++;
+      },
+      onWritable: () => {
+        this.#layer?.onWritable();
+        this.#sending.onWritable();
+      },
+      onEndPending: () => {
+        if (this.#layer === undefined) this.inbox.liftBackpressure();
+      },
+      onDown: (reason, undelivered) => this.#onDown(reason, undelivered),
+      onDisconnected: () => this.#session.disconnected.resolve(),
+    };
+  }
+
+  #reportUnread(queuedCount: number): void {
+    if (this.#reportsUnread)
+      this.#session.log.messagesNotRead(this.#droppedCount + queuedCount, this.endReason);
+  }
+
+  /** Whether an exception only says that the session has ended: a send failed, or the signal stopped some work. */
+  #isEndOfSession(thrown: unknown): boolean {
+    if (!this.#session.over.signal.aborted && this.#phase.name !== 'ended') return false;
+    if (thrown instanceof RSerPoolError) return thrown.code === ErrorCode.closed;
+    return this.#session.over.signal.aborted && thrown instanceof Error && thrown.name === 'AbortError';
+  }
+
+  #fail(thrown: unknown, event: string, fields: { readonly listener?: string } = {}): void {
+    this.engine.fail();
+    // After a listener has failed, the loop would process messages without its state.
+    if (fields.listener !== undefined) this.#dropUnread();
+    this.#stopWaiting();
+    this.#session.log.write('error', event, formatThrown(thrown), fields);
+    this.#session.hooks.onError?.(thrown);
+  }
+
+  /** After an abort, neither the event 'end' nor the signal waits for the loop. */
+  #stopWaiting(): void {
+    if (this.endReason === 'closed') {
+      if (this.#isServing) this.reportBacklog();
+      else this.#reportUnread(this.inbox.unreadCount);
+    }
+    if (this.#phase.name === 'ended') this.#workOver.resolve();
+    void this.#session.down.promise.then(() => this.inbox.flushEvents());
+  }
+
+  #dropUnread(): void {
+    this.#droppedCount += this.inbox.unreadCount;
+    const phase = this.#phase;
+    if (phase.name !== 'open' && phase.reason === 'closed') phase.reason = 'closed-by-server'; // the loop does not get all messages after all
+    this.inbox.clear();
+  }
+
+  #onDown(downReason: DownReason, unacknowledged: readonly Message[]): void {
+    this.#layer?.onDown(downReason, unacknowledged);
+    const undelivered = [...unacknowledged, ...this.#unsent.splice(0)];
+    const reason = endReasonOf(downReason, this.engine.localEnd !== undefined);
+    const isGraceful = reason === 'closed';
+    const wasClosedHere = this.engine.wasClosedHere;
+    const error = new RSerPoolError(ErrorCode.closed, `the session is over: ${downReason}`);
+    const abortSignal = (): void => this.#session.events.context.run(() => this.#session.over.abort(error));
+    // Clients leave all the time. It deserves a warning if the server has closed, or has sent more than the transport holds.
+    const isSurprising = wasClosedHere || (downReason === 'aborted' && this.#sending.waitingCount > 1);
+    const lateSends = new LateSends(this.inbox, undelivered, isGraceful ? 'graceful' : 'failed');
+    this.#phase = { name: 'ending', reason, lateSends };
+    this.#sending.end();
+    this.#session.down.resolve({ reason, undelivered });
+    if (!isGraceful) abortSignal();
+    const emit = (): void => {
+      this.#phase = { name: 'ended', reason: this.endReason ?? reason };
+      if (this.#layer === undefined && !this.#wasRejected)
+        this.#session.log.messagesNotDelivered(isSurprising ? 'warn' : 'info', undelivered.length, reason);
+      // A stream reads ahead, so it reaches the end while its last messages are still being processed.
+      const { processingTimeoutMs } = this.#session.settings;
+      if (processingTimeoutMs !== undefined && isGraceful && this.#isServing && this.inbox.isReading)
+        void waitAtMost(this.#workOver.promise, processingTimeoutMs).then(abortSignal);
+      else abortSignal();
+      this.#session.hooks.onEnd?.();
+      this.#session.events.emit('end', downReason, undelivered);
+      this.#session.ended.resolve();
+      if (this.engine.awaitsOutcome) void this.#finishCloseAfterServe();
+    };
+    this.inbox.pushEvent({ emit, awaitsCurrentMessage: isGraceful });
+    this.inbox.end();
+    if (wasClosedHere) this.inbox.closedByApplication();
+  }
+
+  async #finishCloseAfterServe(): Promise<void> {
+    await waitAtMost(this.#isServing ? this.#workOver.promise : Promise.resolve(), outcomeTimeoutMs);
+    this.finishClose();
+  }
+}

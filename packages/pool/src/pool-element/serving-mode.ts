@@ -1,0 +1,71 @@
+import type {
+  AssociationHandler,
+  DownReason,
+  ServedSession as ServedSessionEngine,
+  ServedSessionHandler,
+  ServedSessionOptions,
+  Message,
+  StateParts,
+} from '@rserpool/core';
+import type { EventDispatcher, Inbox } from '@rserpool/transport';
+import type { ApplicationMessage } from '../messages/application-message.ts';
+import type { OrUndefined } from '../options/check-options.ts';
+import type { Deferred } from '../waiting.ts';
+import type { RestoredState } from './restored-state.ts';
+import type {
+  CommitOptions,
+  ServedSessionClosed,
+  ServedSessionEndReason,
+  ServedSessionEvents,
+} from './served-session-types.ts';
+import type { SessionLog } from './session-log.ts';
+
+/** @internal */
+export interface SessionSettings extends ServedSessionOptions {
+  readonly commits?: boolean;
+  readonly processingTimeoutMs?: number;
+  /** Whether the server is sending its clients away. */
+  readonly isDraining?: () => boolean;
+}
+
+/** The parts of a `ServedSession` that both modes use. @internal */
+export interface SessionParts {
+  readonly settings: SessionSettings;
+  readonly events: EventDispatcher<ServedSessionEvents>;
+  readonly restored: RestoredState;
+  readonly log: SessionLog;
+  readonly hooks: { onEnd?(): void; onError?(thrown: unknown): void };
+  /** Controls the session's `signal`. */
+  readonly over: AbortController;
+  readonly down: Deferred<ServedSessionClosed>;
+  readonly ended: Deferred<void>;
+  readonly disconnected: Deferred<void>;
+}
+
+/** What differs between sessions with and without commits. `ServedSession` documents the members. @internal */
+export interface ServingMode {
+  readonly engine: AssociationHandler & Pick<ServedSessionEngine, 'sendBusinessCard'>;
+  readonly inbox: Inbox<ApplicationMessage>;
+  readonly endReason: ServedSessionEndReason | undefined;
+  readonly mayFinishWork: boolean;
+  serve(serve: () => unknown): Promise<void>;
+  carry(layerOn: (engine: ServedSessionEngine) => ServedSessionHandler): void;
+  /** The loop asks for its next message. */
+  onRead?(): void;
+  onListenerFailed(thrown: unknown, listener: string): void;
+  send(message: Message): Promise<void>;
+  saveState(state: Uint8Array | OrUndefined<Partial<StateParts>>): void;
+  commit(messages: ApplicationMessage | readonly ApplicationMessage[], options: CommitOptions): Promise<void>;
+  reject(): void;
+  close(): Promise<ServedSessionClosed>;
+  returnQueue?(): void;
+  finishClose(): void;
+  abort(): void;
+  reportBacklog?(): void;
+  reportUnfinishedWork(): void;
+}
+
+export function endReasonOf(reason: DownReason, wasEndedHere: boolean): ServedSessionEndReason {
+  if (reason === 'closed' && wasEndedHere) return 'closed-by-server';
+  return reason === 'unreachable' ? 'lost' : reason;
+}

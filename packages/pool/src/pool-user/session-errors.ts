@@ -1,0 +1,51 @@
+import type { SessionClosed } from '@rserpool/core';
+import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+import { obstacleError } from '../waiting.ts';
+import type { Obstacle } from '../waiting.ts';
+
+export const commitsRequiredText =
+  "the server accepts only sessions with commits; pass 'commits: true' to openSession";
+
+export const rejectionText =
+  'servers have rejected the session, because they are full or do not accept its state, which may have expired or need another state key';
+
+/** @param commitError why a session with commits has ended */
+export function undeliveredText(
+  { code, undelivered }: SessionClosed,
+  commitError: Error | undefined,
+): string {
+  const listed = `${undelivered.length} of its messages; the 'close' event lists them in 'undelivered'`;
+  return commitError === undefined
+    ? `the session ended (${code}) before a server had accepted ${listed}`
+    : `the session ended before a server had committed ${listed}. Cause: ${commitError.message}`;
+}
+
+export function requestGivenUp(what: string): RSerPoolError {
+  const text = `${what}: every server failed on the request, so it is not retried again (maxDeliveryAttempts); check the servers' logs`;
+  return new RSerPoolError(ErrorCode.noElement, text);
+}
+
+export function sessionClosed(what: string): RSerPoolError {
+  return new RSerPoolError(
+    ErrorCode.closed,
+    `${what}: the session is closed; open a new one with 'openSession'`,
+  );
+}
+
+export function inUse(what: string, why: string): RSerPoolError {
+  return new RSerPoolError(ErrorCode.inUse, `${what}: ${why}: use either \`request\` or \`for await\``);
+}
+
+export function closedError(
+  { code }: SessionClosed,
+  what: string,
+  obstacle: Obstacle,
+  signal: AbortSignal | undefined,
+): RSerPoolError | undefined {
+  if (code === 'closed') return undefined;
+  if (code === 'aborted')
+    return new RSerPoolError(ErrorCode.aborted, `${what}: the session was aborted`, {
+      cause: signal?.reason,
+    });
+  return obstacleError(what, obstacle);
+}
