@@ -243,12 +243,17 @@ Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames} and \
     heading: '## `PoolElement.register`',
     introduction: `\`PoolElement.register(options)\` needs \`pool\`, and either \`serve\` or \`service\`. It also takes the options of ${sharedBy('server')}.`,
     types: ['PoolElementOptions'],
-    first: 'pool serve service cookies',
+    first: 'pool serve commits service cookies',
   },
   {
     heading: '### `cookies`',
     introduction: 'These are the fields of the option `cookies`, if it is an object.',
     types: ['CookieKeys'],
+  },
+  {
+    heading: '### `commit`',
+    introduction: 'On a server, `session.commit(messages, options)` takes these options.',
+    types: ['CommitOptions'],
   },
   {
     heading: '## `PoolUser`',
@@ -262,7 +267,7 @@ Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames} and \
     introduction:
       '`user.openSession(pool, options)` takes these options. They do not apply to the sessions of `connect`.',
     types: ['SessionOptions'],
-    first: 'timeoutMs waitForPool deadlineMs silenceTimeoutMs resend signal',
+    first: 'commits commitTimeoutMs timeoutMs waitForPool deadlineMs silenceTimeoutMs resend signal',
   },
   {
     heading: '### `resolve`',

@@ -131,11 +131,11 @@ test.each([
   ['a failover', 'interrupted', []],
   ['an error', 'source failed', []],
 ])("the manual's upload, with %s between its rows", async (fault, outcome, expected) => {
-  const page = readFileSync(new URL('../../../docs/rserpool/messages.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../docs/reference/message-sessions.md', import.meta.url), 'utf8');
   const [, client, server] = /```ts\n\/\/ client:\n(.*?)\/\/ server:\n(.*?)```/s.exec(page) ?? [];
   type Snippet = (session: Session | ServedSession, argument: unknown) => Promise<void>;
   const upload = runInThisContext(`async (session, rows) => {${client}}`) as Snippet;
-  const receive = runInThisContext(`async (served, commit) => {${server}}`) as Snippet;
+  const receive = runInThisContext(`async (served, store) => {${server}}`) as Snippet;
   const commits: unknown[] = [];
   const { element, session, served } = await startPool({
     serve: (own) => receive(own, (staged: unknown) => commits.push(staged)),
