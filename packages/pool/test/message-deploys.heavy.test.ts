@@ -1,9 +1,10 @@
 // What the end of a server does to messages and states, and what is logged. test/releases/deploys has the combinations.
 import { once } from 'node:events';
+import { PayloadProtocol } from '@rserpool/core';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Log, ServedSession, SessionOptions } from '../src/index.ts';
-import { deferred } from '../src/waiting.ts';
+import { deferred, never } from '../src/waiting.ts';
 import { newUser, startElement, startRegistrar } from './world.ts';
 import type { ElementOptions } from './world.ts';
 
@@ -167,5 +168,26 @@ test.each([
     const { served, warnings } = await startPool({ serve: () => undefined, ...options });
     for (const state of [1, 2]) served.saveState(Uint8Array.of(state));
     expect(warnings('state key ignored')).toHaveLength(warningCount);
+  },
+);
+
+test.each(['disconnect', 'failover'] as const)(
+  "a '%s' listener that is attached during the server's close takes the queue back",
+  async (event) => {
+    const { session, served } = await startPool({ serve: () => never() });
+    const received = vi.spyOn(served.handler, 'onMessage');
+    const countOf = (protocol: number) =>
+      received.mock.calls.filter(([message]) => message.payloadProtocolId === protocol).length;
+    const reader = served[Symbol.asyncIterator]();
+    for (const text of 'abc') await session.send(text);
+    await Promise.all([reader.next(), until(() => countOf(0) === 3)]);
+    received.mockClear();
+    void served.close();
+    await until(() => countOf(PayloadProtocol.asap) === 1);
+    const left = once(session, event);
+    await until(() => countOf(PayloadProtocol.asap) === 2);
+    served.finishClose();
+    expect(await left).toMatchObject([{ undelivered: { length: 2 } }]);
+    expect(await reader.next()).toEqual({ done: true, value: undefined });
   },
 );

@@ -131,7 +131,7 @@ export class ElementLink {
   }
 
   /** @param discardsUnread whether the session would only log the messages that the element returns */
-  onReceipt(receipt: SessionReceipt, discardsUnread: boolean): void {
+  onReceipt(receipt: SessionReceipt, discardsUnread: () => boolean): void {
     if (receipt.status === 'open') {
       this.#sent.onReceipt(receipt.readCounts);
       return;
@@ -140,7 +140,14 @@ export class ElementLink {
     if (receipt.status === 'failed') this.#announcedEnd = 'aborted';
     if (receipt.status !== 'closing' || this.#announcedEnd !== undefined) return;
     this.#announcedEnd = 'closed';
-    this.control.send(noticeMessage({ type: 'closing-ack', ...(discardsUnread && { discardsUnread }) }));
+    this.control.send(
+      noticeMessage({ type: 'closing-ack', ...(discardsUnread() && { discardsUnread: true }) }),
+    );
+  }
+
+  /** The application now takes unread messages back, so a closing element must not keep them too. */
+  reclaimUnread(): void {
+    if (this.#finalReceipt?.status === 'closing') this.control.send(noticeMessage({ type: 'closing-ack' }));
   }
 
   /** @returns whether this is the element's first business card; a flood of cards must not cause a flood of resolutions */

@@ -68,8 +68,8 @@ export class ReceiptSender {
     return true;
   }
 
-  keepQueue(): void {
-    if (this.#queue.name === 'readable') this.#queue = { name: 'kept' };
+  setKeepsQueue(keeps: boolean): void {
+    if (this.#queue.name !== 'returned') this.#queue = { name: keeps ? 'kept' : 'readable' };
   }
 
   /** Takes the queue from the application, unless the user would discard it or does not learn of it. */

@@ -385,7 +385,7 @@ export class ServedSession implements AssociationHandler {
       this.#options.host.log('info', 'user reports an error', { causes: message.causes });
     else if (notice.type === 'hello' && !this.#ended) this.#onHello(notice);
     else if (notice.type === 'closing-ack' && this.awaitsOutcome) {
-      if (notice.discardsUnread === true) this.#receipts.keepQueue();
+      this.#receipts.setKeepsQueue(notice.discardsUnread === true);
       this.#onCloseAcknowledged();
     }
   }

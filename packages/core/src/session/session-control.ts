@@ -102,7 +102,7 @@ export class SessionControl {
     const { host } = this.#options;
     const notices = noticesOf(message);
     for (const notice of notices) {
-      if (notice.type === 'receipt') link.onReceipt(notice, this.#owner.discardsUndelivered());
+      if (notice.type === 'receipt') link.onReceipt(notice, () => this.#owner.discardsUndelivered());
       if (notice.type === 'welcome') this.#onWelcome(link, notice);
     }
     if (notices.length === message.causes.length) return;

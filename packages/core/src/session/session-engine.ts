@@ -185,6 +185,11 @@ export class SessionEngine {
     this.#leave('requested', options.unreachable === true);
   }
 
+  /** Call this when the handler's `discardsUndelivered` has returned true, but would no longer. @internal */
+  reclaimUndelivered(): void {
+    this.#link?.reclaimUnread();
+  }
+
   /** Stops reading, so that a slow application slows down the element. */
   pause(): void {
     if (this.#phase === 'closing') return;

@@ -362,8 +362,7 @@ export class Session
       onEndPending: () => {
         if (this.#layer === undefined) this.#inbox.liftBackpressure();
       },
-      // The event 'failover' lists the messages too, so its listener may resend them.
-      discardsUndelivered: () => this.#logsUndelivered && this.listenerCount('failover') === 0,
+      discardsUndelivered: () => this.#discardsUndelivered(),
       onMessagesInDoubt: (count, reason) => this.#warnOfDoubt(count, reason),
       onCommitsRequired: () => this.#onCommitsRequired(),
       onFailover: (event) => {
@@ -407,6 +406,19 @@ export class Session
   get #logsUndelivered(): boolean {
     return this.#hasSent && this.#options.resend !== true && this.listenerCount('disconnect') === 0;
   }
+
+  /** The event 'failover' lists the messages too. A listener for either event may still be attached while the server closes. */
+  #discardsUndelivered(): boolean {
+    if (!this.#logsUndelivered || this.listenerCount('failover') > 0) return false;
+    (this as EventEmitter).off('newListener', this.#onNewListener).on('newListener', this.#onNewListener);
+    return true;
+  }
+
+  readonly #onNewListener = (name: string | symbol): void => {
+    if (name !== 'disconnect' && name !== 'failover') return;
+    (this as EventEmitter).off('newListener', this.#onNewListener);
+    if (this.#engine instanceof SessionEngine) this.#engine.reclaimUndelivered();
+  };
 
   #warnOfDoubt(count: number, reason: FailoverReason): void {
     if (!this.#hasSent || !this.warnsOfDoubt) return;
