@@ -71,7 +71,7 @@ export interface Wait {
   /** Called when the time is over. If it makes the promise settle at once, that counts. */
   readonly lastChance?: () => void;
   /** Called at the moment of the timeout or abort, before anything else can settle the promise. */
-  readonly onGivenUp?: (() => void) | undefined;
+  readonly onGivenUp?: (error: RSerPoolError) => void;
   /** After this time the log explains why it is still waiting. Default 1,500. */
   readonly explainAfterMs?: number;
 }
@@ -85,7 +85,7 @@ export async function waitFor<T>(host: Host, promise: Promise<T>, wait: Wait): P
   const givenUp = deferred<never>();
   const fail = (error: RSerPoolError): void => {
     givenUp.reject(error);
-    wait.onGivenUp?.();
+    wait.onGivenUp?.(error);
   };
   const explain = (): void => {
     const { event, text } = obstacle();

@@ -130,6 +130,21 @@ test('an abort withdraws a request at once, unless it is committed', async () =>
   expect(await ask(session, 'c')).toBe('ac');
 });
 
+test('two timeouts in a row also reject the requests that have used half of their time', async () => {
+  ignoreStalls();
+  const { open } = await startPool({ serve: (served) => join(served, (text) => text === 'slow' && never()) });
+  const session = await open();
+  const request = (text: string, timeoutMs: number) =>
+    session.request(text, { timeoutMs }).then((reply) => reply.text(), String);
+  const results = [request('slow', 500), request('slow', 600), request('a', 1_100), request('b', 60_000)];
+  expect(await Promise.all(results)).toEqual([
+    expect.stringMatching(/raise 'timeoutMs'.*after 500 ms/),
+    expect.stringMatching(/after 600 ms/),
+    expect.stringMatching(/two others have timed out/),
+    'b',
+  ]);
+});
+
 test.each(['plain', keys(1)] as const)('an empty state replaces the previous one (%#)', async (cookies) => {
   const { open } = await startPool({
     cookies,

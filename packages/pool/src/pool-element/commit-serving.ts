@@ -122,6 +122,8 @@ export class CommitServing implements ServingMode {
 
   commit(given: ApplicationMessage | readonly ApplicationMessage[], options: CommitOptions): Promise<void> {
     const messages = (Array.isArray(given) ? given : [given]) as readonly ApplicationMessage[];
+    if (isBytes(options))
+      throw invalidArgument('commit: expected { state, reply } as the second argument, got bytes');
     const { state, reply } = checkExactOptions('commit', options, commitChecks);
     this.#order.check(messages);
     if (messages.length === 0) {

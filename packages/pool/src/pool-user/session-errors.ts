@@ -6,6 +6,9 @@ import type { Obstacle } from '../waiting.ts';
 export const commitsRequiredText =
   "the server accepts only sessions with commits; pass 'commits: true' to openSession";
 
+export const uncommittedRequestText =
+  "has not committed the request. If it is slow, raise 'timeoutMs'. Otherwise check that 'serve' answers with session.commit(message, { reply }) without waiting for a full batch, and that this client reads the replies to 'send'";
+
 export const rejectionText =
   'servers have rejected the session, because they are full or do not accept its state, which may have expired or need another state key';
 

@@ -32,6 +32,7 @@ import type { RequestOptions, SessionOptions } from './session-options.ts';
 import { abortedError, deferred, waitFor } from '../waiting.ts';
 import type { Deferred, Obstacle } from '../waiting.ts';
 import type { ElementAttempts } from './element-attempts.ts';
+import { PipelinedRequests } from './pipelined-requests.ts';
 import { copyElement, copyFailover } from './event-copies.ts';
 import {
   closedError,
@@ -39,6 +40,7 @@ import {
   inUse,
   rejectionText,
   requestGivenUp,
+  uncommittedRequestText,
   sessionClosed,
   undeliveredText,
 } from './session-errors.ts';
@@ -112,6 +114,8 @@ export class Session
   #hasSent = false;
   /** Requests that wait for their replies. */
   readonly #requests = new Set<Deferred<Message>>();
+  /** Only with commits. */
+  readonly #pipelined: PipelinedRequests | undefined;
   /** A `for await` loop is reading the session. */
   #iterating = false;
   /** Why no further request is accepted. */
@@ -146,6 +150,7 @@ export class Session
     const Engine = options.commits === true ? CommitSessionEngine : SessionEngine;
     this.#engine = new Engine({ ...options, selector, connectElement }, this.#handler());
     this.#inbox = this.#hasCommits ? incomingReplies(this.#engine) : incomingMessages(this.#engine);
+    this.#pipelined = this.#hasCommits ? new PipelinedRequests(options.host) : undefined;
     this.#sending = new SendQueue((message) => this.#engine.send(message));
     this.#engine.open();
     this.#unsubscribe = onAbort(signal, () => this.abort());
@@ -266,8 +271,8 @@ export class Session
         onSendError: (thrown) => reply.reject(RSerPoolError.from(thrown)),
       });
       const wait = { what, timeoutMs, signal, obstacle: () => this.#noReply(), explainAfterMs: Infinity };
-      const onGivenUp = this.#hasCommits ? cancel : undefined;
-      return applicationMessage(await waitFor(this.#host, reply.promise, { ...wait, onGivenUp }));
+      const answered = this.#pipelined?.wait(reply, cancel, wait) ?? waitFor(this.#host, reply.promise, wait);
+      return applicationMessage(await answered);
     } catch (thrown) {
       throw RSerPoolError.from(thrown);
     } finally {
@@ -512,15 +517,14 @@ export class Session
   #failoverObstacle(): Obstacle {
     const { obstacle } = this;
     if (this.#lastDeparture !== 'rejected' || this.#layer !== undefined) return obstacle;
+    if (this.#rejectionText === commitsRequiredText) return { ...obstacle, text: commitsRequiredText };
     return { ...obstacle, text: `${this.#rejectionText}; ${obstacle.text}` };
   }
 
   #noReply(): Obstacle {
     const { element } = this.#engine.state;
     const { event, text } = this.#failoverObstacle();
-    const lapse = this.#hasCommits
-      ? "has not committed the request; 'serve' must pass it to session.commit without waiting for further messages"
-      : 'has not answered';
+    const lapse = this.#hasCommits ? uncommittedRequestText : 'has not answered';
     return {
       code: ErrorCode.timeout,
       event: 'no reply',

@@ -20,6 +20,7 @@ export const consequencesOf: Readonly<Record<LinkEnd, Consequences>> = {
   requested: { reason: 'requested', isFailure: false, isReported: false },
   rejected: { reason: 'rejected', isFailure: false, isReported: false },
   'no-commits': { reason: 'rejected', isFailure: false, isReported: false },
+  'no-welcome': { reason: 'silent', isFailure: false, isReported: false },
   'wrong-pool': { reason: 'rejected', isFailure: false, isReported: true },
 };
 
@@ -27,6 +28,8 @@ export const consequencesOf: Readonly<Record<LinkEnd, Consequences>> = {
 export const commitProblems = {
   notAgreed:
     "the last server has not agreed to 'commits'; set 'commits: true' in PoolElement.register at all servers of the pool, or open the session without it (RSPLIB and releases before 0.7 have no commits)",
+  noWelcome:
+    "the last server is silent, and has not agreed to 'commits'; it is either blocked, or runs RSPLIB or a release before 0.7, which need a session without that option",
   closedEarly:
     "the last server closed the session without committing a message; 'serve' must call session.commit before it closes",
   timeout: (timeoutMs: number): string =>
@@ -38,6 +41,7 @@ export const commitProblems = {
 /** The same for a link that has ended before the server agreed. */
 export const greetingProblems: Readonly<Partial<Record<LinkEnd, string>>> = {
   'no-commits': commitProblems.notAgreed,
+  'no-welcome': commitProblems.noWelcome,
   rejected: "the last server was full or draining; add servers, or raise their 'maxSessions'",
 };
 

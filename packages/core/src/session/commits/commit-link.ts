@@ -32,6 +32,8 @@ export type LinkEnd =
   | 'wrong-pool'
   /** The server has not agreed to commits. */
   | 'no-commits'
+  /** The server has not answered the Hello in time. */
+  | 'no-welcome'
   | 'commit-timeout';
 
 export interface CommitLinkOwner {
@@ -95,7 +97,7 @@ export class CommitLink implements AssociationHandler {
       onFlood: () => this.leave('misbehaved'),
     };
     this.#control = new ControlChannel(this.association, controlHandler, options);
-    this.#timer = options.host.setTimer(options.connectTimeoutMs, () => this.leave('no-commits'));
+    this.#timer = options.host.setTimer(options.connectTimeoutMs, () => this.leave('no-welcome'));
     connection.moveTo(this);
     if (this.element.transport.use === 'data-control') this.#control.send(noticeMessage(hello));
     else this.leave('no-commits');

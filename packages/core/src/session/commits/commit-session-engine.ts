@@ -97,7 +97,7 @@ export class CommitSessionEngine {
 
   /** Why the session makes no progress or has given up, if the cause has to do with commits. */
   get problem(): string | undefined {
-    return this.#link?.isGreeting === true ? commitProblems.notAgreed : this.#problem;
+    return this.#problem ?? (this.#link?.isGreeting === true ? commitProblems.noWelcome : undefined);
   }
 
   /** All uncommitted messages count as queued. */
@@ -334,7 +334,8 @@ export class CommitSessionEngine {
     if (oldest !== undefined && end === 'closed' && !this.#hasLinkCommitted)
       this.#problem = commitProblems.closedEarly;
     // A server that has stayed connected counts as working, even if it had nothing to commit.
-    if (host.nowMs() - agreedAtMs >= Math.min(retryDelayMs.max, deadlineMs / 2)) this.#search.succeeded();
+    const hasStayed = host.nowMs() - agreedAtMs >= Math.min(retryDelayMs.max, deadlineMs / 2);
+    if (hasStayed || end === 'requested') this.#search.succeeded();
     // No messages are listed, because a listener that resent them would duplicate them.
     const event = { from: element, reason, undelivered: [], notResent: [] };
     this.#failover = { event, noticedAtMs: host.nowMs() };
