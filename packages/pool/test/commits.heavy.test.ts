@@ -145,6 +145,25 @@ test('two timeouts in a row also reject the requests that have used half of thei
   ]);
 });
 
+test('a backlog of synchronous work does not hold back its commits', async () => {
+  const seenByClient: number[] = [];
+  const block = () => {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 12);
+    seenByClient.push(session.state.messagesReceived);
+  };
+  const { open } = await startPool({
+    async serve(served) {
+      await until(() => served.endReason === 'closed');
+      await join(served, block);
+    },
+  });
+  const session: Session = await open();
+  for (let count = 0; count < 20; count++) await session.send('x');
+  await session.close();
+  expect(seenByClient).toHaveLength(20);
+  expect(seenByClient.at(-1)).toBeGreaterThan(0);
+});
+
 test.each(['plain', keys(1)] as const)('an empty state replaces the previous one (%#)', async (cookies) => {
   const { open } = await startPool({
     cookies,

@@ -66,13 +66,17 @@ export class Outbox {
     return message;
   }
 
-  /** @returns false if the message is not in the outbox */
-  remove(message: Message): boolean {
+  /** @returns the number of messages before this one, or undefined if it is not in the outbox */
+  positionOf(message: Message): number | undefined {
     const index = this.#messages.indexOf(message, this.#first);
-    if (index < 0) return false;
-    this.#messages.splice(index, 1);
+    return index < 0 ? undefined : index - this.#first;
+  }
+
+  remove(message: Message): void {
+    const position = this.positionOf(message);
+    if (position === undefined) return;
+    this.#messages.splice(this.#first + position, 1);
     this.#sizeBytes -= message.data.length;
-    return true;
   }
 
   /** Removes and returns all messages. */

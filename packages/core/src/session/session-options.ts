@@ -51,7 +51,7 @@ export interface SessionEngineOptions {
   readonly maxCookieBytes?: number;
   /**
    * After a failover, sends the next server the messages that were not delivered to the last one (ASAP_SEND_FAILOVER of RFC 5352
-   * section 6.5.5). Requests are sent again in any case. Default: false.
+   * section 6.5.5). Requests, and all uncommitted messages with `commits`, are sent again in any case. Default: false.
    */
   readonly resend?: boolean;
   /**

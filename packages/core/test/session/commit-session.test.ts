@@ -167,3 +167,25 @@ it('sends only a Hello to a server without a Welcome, and leaves after connectTi
   world.clock.runFor(200);
   expect([user.events, received.map(shown)]).toEqual([['open 2'], ['(hello)']]);
 });
+
+it.each([
+  ['commits the job', 1, 'requested', ['c']],
+  ['commits it in a batch', 2, 'requested', ['a', 'c']],
+  ['hangs', 0, 'silent', ['a', 'c']],
+])('withdraws a request behind a slow job when the server %s', (_name, count, reason, resent) => {
+  const world = new SessionWorld();
+  let first: ServedCommitSession | undefined;
+  startServer(world, 1, (served) => (first = served));
+  const second = startServer(world, 2, commitEach);
+  const { session, user } = open(world);
+  const withdraw = session.request({ message: message('b'), onReply: () => expect.unreachable() });
+  session.send(message('c'));
+  world.clock.runFor(1_000);
+  withdraw();
+  world.clock.runFor(20_000);
+  expect(user.events).toEqual(['open 1']);
+  if (count > 0) first?.commit(count, {});
+  world.clock.runFor(11_000);
+  expect(user.events).toEqual(['open 1', `left 1: ${reason}`, 'resumed at 2']);
+  expect(second).toEqual(['(new)', ...resent]);
+});

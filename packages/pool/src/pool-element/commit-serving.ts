@@ -17,6 +17,7 @@ import { CommitOrder } from './commit-order.ts';
 import type { CommitOptions, ServedSessionClosed, ServedSessionEndReason } from './served-session-types.ts';
 import { endReasonOf } from './serving-mode.ts';
 import type { ServingMode, SessionParts } from './serving-mode.ts';
+import { yieldingReader } from './yielding-reader.ts';
 
 const commitChecks: Checks<CommitOptions> = {
   state: check('a Uint8Array, such as Buffer.from(JSON.stringify(state))', isBytes),
@@ -96,6 +97,14 @@ export class CommitServing implements ServingMode {
 
   carry(): never {
     throw invalidArgument("commits: this service has its own protocol; remove the option 'commits'");
+  }
+
+  reader(): AsyncIterator<ApplicationMessage, undefined> {
+    const { settings, events } = this.#session;
+    return yieldingReader(
+      settings.host,
+      this.inbox.reader(() => events.replay()),
+    );
   }
 
   onListenerFailed(thrown: unknown, listener: string): void {

@@ -72,9 +72,12 @@ export class PlainServing implements ServingMode {
     this.#layer = layerOn(this.engine);
   }
 
-  onRead(): void {
-    if (this.#lastSend === 'since-last-read') this.#lastSend = 'before-last-read';
-    this.engine.noteFinished();
+  reader(): AsyncIterator<ApplicationMessage, undefined> {
+    return this.inbox.reader(() => {
+      if (this.#lastSend === 'since-last-read') this.#lastSend = 'before-last-read';
+      this.engine.noteFinished();
+      this.#session.events.replay();
+    });
   }
 
   send(message: Message): Promise<void> {

@@ -157,7 +157,7 @@ export class ServedSession
 
   /**
    * The state that the previous element saved; undefined if the session began here. It is set before the first message
-   * arrives, and with the option `commits` before `serve` is called.
+   * arrives, and with the option `commits` before `serve` is called. Neither `commit` nor `saveState` changes it.
    */
   get state(): Uint8Array | undefined {
     return this.#restored.readBytes();
@@ -314,10 +314,7 @@ export class ServedSession
 
   /** Messages in order. After leaving a loop, you can start another one. */
   [Symbol.asyncIterator](): AsyncIterator<ApplicationMessage, undefined> {
-    return this.#mode.inbox.reader(() => {
-      this.#mode.onRead?.();
-      this.#events.replay();
-    });
+    return this.#mode.reader();
   }
 
   /** `await using` closes it. */

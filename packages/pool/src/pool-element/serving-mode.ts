@@ -50,8 +50,7 @@ export interface ServingMode {
   readonly mayFinishWork: boolean;
   serve(serve: () => unknown): Promise<void>;
   carry(layerOn: (engine: ServedSessionEngine) => ServedSessionHandler): void;
-  /** The loop asks for its next message. */
-  onRead?(): void;
+  reader(): AsyncIterator<ApplicationMessage, undefined>;
   onListenerFailed(thrown: unknown, listener: string): void;
   send(message: Message): Promise<void>;
   saveState(state: Uint8Array | OrUndefined<Partial<StateParts>>): void;

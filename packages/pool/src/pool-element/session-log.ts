@@ -40,7 +40,7 @@ export class SessionLog {
   }
 
   messagesNotCommitted(count: number): void {
-    const text = `the session ended with ${count} messages read but not committed, so they can run again; 'serve' must pass every message to session.commit before it returns, including the last batch after its loop. If a drain has cut it off, give 'drain' more time`;
+    const text = `the session ended with ${count} of its messages read but not committed, so they can run again; 'serve' must pass every message to session.commit before it returns, including the last batch after its loop. If a drain has cut it off, give 'drain' more time`;
     if (count > 0) this.write('warn', 'messages not committed', text);
   }
 

@@ -45,7 +45,7 @@ export class PipelinedRequests {
   #shedLoad(cause: RSerPoolError): void {
     this.#timeoutsInARow = 0;
     const nowMs = this.#host.nowMs();
-    const text = `the request was given up after half or more of its 'timeoutMs', because two others have timed out in a row: ${cause.message}`;
+    const text = `the request was given up after half or more of its 'timeoutMs', because two others have timed out in a row; see this error's cause`;
     for (const request of this.#pending) {
       if (request.halfTimeAtMs > nowMs) continue;
       this.#pending.delete(request);

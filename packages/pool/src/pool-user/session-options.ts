@@ -35,7 +35,7 @@ export interface SessionOptions extends OrUndefined<
    */
   readonly commits?: boolean | undefined;
   /**
-   * With `commits`: if `send` or `close` waits this long without a commit, the server counts as failed. Set it above the time of your
+   * With `commits`: if `send`, `close` or the withdrawal of a request waits this long without a commit, the server counts as failed. Set it above the time of your
    * slowest batch. `close` also waits this long for a server. Default: 30,000.
    */
   readonly commitTimeoutMs?: number | undefined;
@@ -105,7 +105,8 @@ export function checkCommitOptions({ commits, commitTimeoutMs, deriveState, rese
 /** Options of {@link Session.request}. */
 export interface RequestOptions extends OrUndefined<SendOptions> {
   /**
-   * The request fails if no reply has arrived after this time, which includes waiting for earlier requests. Default: 30,000, which leaves
+   * The request fails if no reply has arrived after this time, which includes waiting for earlier requests. With `commits`, it can fail
+   * after half of that time, if two others have timed out in a row. Default: 30,000, which leaves
    * time to notice a dead host and to ask the next server.
    */
   readonly timeoutMs?: number | undefined;

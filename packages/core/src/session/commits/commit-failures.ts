@@ -59,10 +59,13 @@ export class CommitFailures {
 
   /** Why the session gives up. */
   explain(lastEnd: LinkEnd, commitTimeoutMs: number): string {
+    const causes: Partial<Record<LinkEnd, string>> = {
+      'commit-timeout': commitProblems.timeout(commitTimeoutMs),
+      aborted:
+        "'serve' has thrown or aborted, so check the servers' logs. Retry temporary errors inside 'serve'. To skip a bad message that can never succeed, commit it",
+    };
     const cause =
-      lastEnd === 'commit-timeout'
-        ? commitProblems.timeout(commitTimeoutMs)
-        : `check the servers' logs (last failure: ${lastEnd}). To skip a bad message, catch its error in 'serve' and commit it`;
+      causes[lastEnd] ?? `the last server failed (${lastEnd}); check the servers' logs for crashes`;
     return `${this.#count} attempts in a row ended without a commit (maxDeliveryAttempts); ${cause}`;
   }
 }

@@ -11,6 +11,9 @@ export class CommitLog {
   readonly #sent = new Outbox(Infinity, Infinity);
   readonly #unsent = new Outbox(Infinity, Infinity);
   readonly #requests = new Map<Message, SessionRequest>();
+  /** Requests that were given up after they had been sent. They keep their places until the session leaves the server. */
+  readonly #withdrawn = new Set<Message>();
+  #countBeforeWithdrawn = Infinity;
 
   constructor(limits: QueueLimits) {
     this.#limits = limits;
@@ -22,6 +25,11 @@ export class CommitLog {
 
   get sentCount(): number {
     return this.#sent.length;
+  }
+
+  /** How many messages the current server may still commit; Infinity unless it has a withdrawn request. */
+  get countBeforeWithdrawn(): number {
+    return this.#countBeforeWithdrawn;
   }
 
   get sizeBytes(): number {
@@ -58,20 +66,27 @@ export class CommitLog {
       requests.push(this.#requests.get(message));
       this.#requests.delete(message);
     }
+    this.#countBeforeWithdrawn -= count;
     return requests;
   }
 
-  /** Removes a request. @returns how far it had come */
-  withdraw({ message }: SessionRequest): 'unsent' | 'sent' | 'settled' {
-    if (!this.#requests.delete(message)) return 'settled';
-    if (this.#sent.remove(message)) return 'sent';
-    this.#unsent.remove(message);
-    return 'unsent';
+  /** Keeps a request out of the state. @returns false if it is already committed or withdrawn */
+  withdraw({ message }: SessionRequest): boolean {
+    if (!this.#requests.delete(message)) return false;
+    const position = this.#sent.positionOf(message);
+    if (position === undefined) this.#unsent.remove(message);
+    else {
+      this.#withdrawn.add(message);
+      this.#countBeforeWithdrawn = Math.min(this.#countBeforeWithdrawn, position);
+    }
+    return true;
   }
 
-  /** The next server gets all messages again. */
+  /** The next server gets all messages again, except for withdrawn requests. */
   rewind(): void {
-    this.#unsent.prepend(this.#sent.takeAll());
+    this.#unsent.prepend(this.#sent.takeAll().filter((message) => !this.#withdrawn.has(message)));
+    this.#withdrawn.clear();
+    this.#countBeforeWithdrawn = Infinity;
   }
 
   /** Empties the log. @returns its messages without the requests, whose callers get an error instead */

@@ -144,7 +144,8 @@ export class CommitSessionEngine {
 
   /**
    * Sends a message, and reports its commit. After `close`, the request is ignored.
-   * @returns a function that withdraws the request, unless it is committed. The session then leaves a server that already has it.
+   * @returns a function that withdraws the request, unless it is committed. If the server already has it, the session leaves that server
+   * when the messages before the request are committed. Leaving sooner would restart their work.
    * @throws TransportError for an invalid message
    */
   request(request: SessionRequest): () => void {
@@ -152,9 +153,7 @@ export class CommitSessionEngine {
     if (this.#acceptsMessages) this.#log.add(request.message, request);
     this.#advance();
     return () => {
-      const progress = this.#log.withdraw(request);
-      if (progress === 'settled') return;
-      if (progress === 'sent') this.#link?.leave('requested');
+      if (!this.#log.withdraw(request)) return;
       this.#advance();
       if (this.#isSenderWaiting) this.#options.host.setTimer(0, () => this.#notifyWritable());
     };
@@ -250,6 +249,10 @@ export class CommitSessionEngine {
   }
 
   #onCommit(link: CommitLink, { count, cookie, reply }: Commit): void {
+    if (count > this.#log.countBeforeWithdrawn) {
+      link.leave('requested');
+      return;
+    }
     const isCountValid = count > 0 && count <= this.#log.sentCount;
     if (!isCountValid || (cookie !== undefined && !this.cookie.store(cookie))) {
       link.leave('misbehaved');
@@ -314,15 +317,16 @@ export class CommitSessionEngine {
     this.#search.avoid(link.element.elementId);
     if (link.agreedAtMs === undefined) this.#problem = greetingProblems[end];
     else this.#failOver(link, end, link.agreedAtMs);
-    this.#updateTimers();
+    this.#notifyWritable();
+    this.#advance();
     if (!this.#isOver) this.#search.start();
   }
 
   #failOver({ element }: CommitLink, end: LinkEnd, agreedAtMs: number): void {
     const { host, retryDelayMs, deadlineMs, maxDeliveryAttempts, commitTimeoutMs } = this.#options;
     const { reason, isFailure } = consequencesOf[end];
-    const { oldest } = this.#log;
     this.#log.rewind();
+    const { oldest } = this.#log;
     if (oldest !== undefined && isFailure) {
       if (this.#failures.add(oldest) >= maxDeliveryAttempts) {
         this.#problem = this.#failures.explain(end, commitTimeoutMs);
@@ -352,6 +356,7 @@ export class CommitSessionEngine {
 
   /** Sends what the server can take, and moves a close forward. */
   #advance(): void {
+    if (this.#log.countBeforeWithdrawn === 0) this.#activeLink?.leave('requested');
     const link = this.#activeLink;
     for (let message; link?.canSend === true && (message = this.#log.takeUnsent()) !== undefined;) {
       link.send(message);
@@ -379,7 +384,8 @@ export class CommitSessionEngine {
     if (hasServer && isAnswerDue && !this.#isPaused) this.#silenceWatchdog.start();
     else this.#silenceWatchdog.stop();
 
-    if (hasServer && (isClosing || this.#isSenderWaiting)) this.#commitWatchdog.start();
+    const isWithdrawing = this.#log.countBeforeWithdrawn !== Infinity;
+    if (hasServer && (isClosing || isWithdrawing || this.#isSenderWaiting)) this.#commitWatchdog.start();
     else this.#commitWatchdog.stop();
 
     this.#searchTimer?.cancel();
