@@ -1,4 +1,4 @@
-import { compareProtection, runCallWorld, worldTrace } from '@rserpool/testkit';
+import { compareProtection, runCallWorld, runCommitWorld, worldTrace } from '@rserpool/testkit';
 import type { CallWorldResult } from '@rserpool/testkit';
 import type { PoolWorld } from '@rserpool/world';
 import { integerFrom, numberFrom, readOptions } from '../../scripts/command-line.ts';
@@ -12,6 +12,7 @@ const help = `Calls in worlds drawn from seeds: servers die, hang, leave, come b
 
 Options
   --steps       the library's handlers, with steps, tokens, checkpoints and inner calls
+  --commits     sessions of the message API with commits, under the same faults
   --protection  compare server selection and load shedding with round robin and no limit; it has no --seconds or --trace
   --seeds N     how many seeds (2000)
   --from N      the first of them (1)
@@ -29,9 +30,10 @@ const values = readOptions(help, {
   ...huntOptions,
   seconds: { type: 'string' },
   steps: { type: 'boolean', default: false },
+  commits: { type: 'boolean', default: false },
   protection: { type: 'boolean', default: false },
 });
-const worlds = values.protection ? 'protection' : values.steps ? 'steps' : 'calls';
+const worlds = (['protection', 'steps', 'commits'] as const).find((name) => values[name]) ?? 'calls';
 const seconds = numberFrom(0, 'seconds', values.seconds ?? (values.steps ? '1' : '40'));
 if (values.seed === undefined) await runMany();
 else {
@@ -39,6 +41,7 @@ else {
   const trace = values.trace ? { observer: (world: PoolWorld) => worldTrace(world, print) } : {};
   const runs = {
     calls: () => runCallWorld(seed, { seconds, ...trace }),
+    commits: () => runCommitWorld(seed, { seconds, ...trace }),
     steps: () => runStepWorld(seed, seconds, values.trace ? print : undefined),
     protection: () => compareProtection(seed).counts,
   };
@@ -61,7 +64,7 @@ async function runMany(): Promise<void> {
       showing: ({ seed }) =>
         worlds === 'protection'
           ? `npm run call-worlds -- --protection --seed ${seed}`
-          : `npm run call-worlds -- ${values.steps ? '--steps ' : ''}--seed ${seed} --seconds ${seconds} --trace`,
+          : `npm run call-worlds -- ${worlds === 'calls' ? '' : `--${worlds} `}--seed ${seed} --seconds ${seconds} --trace`,
     },
   );
   print(JSON.stringify({ from, seeds: Number(values.seeds), ...sums, failures }));

@@ -13,9 +13,9 @@ export const huntOptions = {
 
 /** What a worker is asked to run. */
 export interface SeedTask {
-  readonly worlds: 'mixed' | 'partitions' | 'sctp' | 'calls' | 'steps' | 'protection';
+  readonly worlds: 'mixed' | 'partitions' | 'sctp' | 'calls' | 'commits' | 'steps' | 'protection';
   readonly seed: number;
-  /** Mixed worlds: minutes with faults; calls and steps: seconds; SCTP: a factor. */
+  /** Mixed worlds: minutes with faults; calls, commits and steps: seconds; SCTP: a factor. */
   readonly length: number;
   /** Run it a second time: both runs must be alike to the byte. */
   readonly twice: boolean;

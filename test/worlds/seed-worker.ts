@@ -1,6 +1,7 @@
 import {
   compareProtection,
   runCallWorld,
+  runCommitWorld,
   runMixedWorld,
   runPartitionWorld,
   runSctpWorld,
@@ -29,6 +30,7 @@ const runWorld = {
   partitions: (seed: number) => runPartitionWorld(seed),
   sctp: (seed: number, length: number, digest: boolean) => runSctpWorld(seed, { length, digest }),
   calls: (seed: number, seconds: number) => runCallWorld(seed, { seconds }),
+  commits: (seed: number, seconds: number) => runCommitWorld(seed, { seconds }),
   protection: (seed: number) => compareProtection(seed),
   // Only these need the library, which takes time to load.
   steps: async (seed: number, seconds: number) =>

@@ -3,6 +3,7 @@ export * from './transport-compliance/compliance-world.ts';
 export * from './transport-compliance/transport-compliance.ts';
 export { newCallClient } from './call-world/new-call-client.ts';
 export * from './call-world/run-call-world.ts';
+export * from './commit-world/run-commit-world.ts';
 export * from './protection/compare-protection.ts';
 export * from './mixed-world/run-mixed-world.ts';
 export { Draw } from './mixed-world/draw.ts';

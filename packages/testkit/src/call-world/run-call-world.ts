@@ -9,6 +9,7 @@ import { CountingCaller } from './counting-caller.ts';
 import { CountingCalls, noCallCounts } from './counting-calls.ts';
 import type { CallCounts, CallMethod } from './counting-calls.ts';
 import { newCallClient } from './new-call-client.ts';
+import { ServerFaults, elements, registrars, startRegistrars, users } from './server-faults.ts';
 
 export interface CallWorldOptions {
   /** Virtual time with faults. Default 40. */
@@ -24,9 +25,6 @@ export interface CallWorldResult {
 }
 
 const pool = 'counters';
-const registrars = ['r1', 'r2'];
-const elements = ['e1', 'e2', 'e3', 'e4'] as const;
-const users = ['u1', 'u2', 'u3'] as const;
 const sessionsOfUser = 2;
 /** Longer than the silence that a caller bears. */
 const slowMs = 2 * timeouts.silenceTimeoutMs;
@@ -54,6 +52,7 @@ export function runCallWorld(
 class CallWorld {
   readonly #world: PoolWorld;
   readonly #draw: Draw;
+  readonly #faults: ServerFaults;
   readonly #ledger: CallLedger;
   readonly #hasState: boolean;
   readonly #isOverSctp: boolean;
@@ -80,15 +79,10 @@ class CallWorld {
     if (observer !== undefined) this.#world.observers.push(observer(this.#world));
     const { clock } = this.#world;
     this.#draw = new Draw(clock.randomStream('calls'));
+    this.#faults = new ServerFaults(this.#world, this.#draw, (name) => this.#startElement(name));
     this.#ledger = new CallLedger(this.#world);
     this.#stranger = this.#draw.oneOf(undefined, undefined, 'e4');
-    registrars.forEach((name, index) =>
-      this.#world.startRegistrar(name, {
-        registrarId: index + 1,
-        peers: registrars.filter((other) => other !== name),
-      }),
-    );
-    clock.runFor(1_000);
+    startRegistrars(this.#world);
     for (const name of elements) this.#startElement(name);
     clock.runFor(1_000);
     for (const name of users) {
@@ -115,7 +109,7 @@ class CallWorld {
 
   disturb(forMs: number): void {
     for (const session of this.#sessions) this.#use(session);
-    this.#strike();
+    this.#faults.strikeWhile(() => this.#isDisturbed);
     this.#world.clock.runFor(forMs);
     this.#isDisturbed = false;
   }
@@ -124,7 +118,7 @@ class CallWorld {
   settle(): void {
     const { clock } = this.#world;
     clock.runFor(10_000); // faults end, and servers come back
-    for (const name of elements) this.#heal(name);
+    for (const name of elements) this.#faults.heal(name);
     const endMs = clock.nowMs + settlingMs;
     do
       clock.runFor(5_000); // also sessions without open calls may still look for a server
@@ -169,7 +163,7 @@ class CallWorld {
       if (element?.kind === 'element') element.drain();
       for (const session of this.#sessions) session.call('pay', 50);
       clock.runFor(5_000);
-      this.#kill(name);
+      this.#faults.kill(name);
       this.#startElement(name);
       clock.runFor(1_000);
     }
@@ -201,18 +195,9 @@ class CallWorld {
           // Each server in turn, and then none.
           isBroken: () =>
             this.#isDisturbed && elements[Math.floor(this.#world.clock.nowMs / 4_000) % 8] === name,
-          kill: () => this.#kill(name),
+          kill: () => this.#faults.kill(name),
         }),
     });
-  }
-
-  #kill(name: string, how: 'process' | 'machine' = 'process'): void {
-    this.#world.kill(name, how);
-    this.#later(2_000, () => this.#startElement(name));
-  }
-
-  #later(meanMs: number, act: () => void): void {
-    this.#world.clock.setTimer(this.#draw.exponential(meanMs), act);
   }
 
   /** Calls a session's methods, several at once. */
@@ -226,40 +211,6 @@ class CallWorld {
       if (draw.chance(0.005)) session.side.failover(); // and what is asked now is for the next server
       session.call(method, ms, draw.chance(0.15) ? draw.exponential(300) : Infinity);
     }
-    this.#later(240, () => this.#use(session));
-  }
-
-  #strike(): void {
-    if (!this.#isDisturbed) return;
-    const world = this.#world;
-    const name = this.#draw.oneOf(...elements);
-    const user = this.#draw.oneOf(...users);
-    const draw = this.#draw.between(0, 1);
-    const element = world.process(name);
-    if (draw < 0.3) this.#kill(name, this.#draw.chance(0.7) ? 'process' : 'machine');
-    else if (draw < 0.55) {
-      world.suspend(name);
-      this.#later(2_500, () => element?.alive === true && world.resume(name));
-    } else if (draw < 0.75) {
-      const oneWay = this.#draw.chance(0.5);
-      world.cut(name, user, { oneWay });
-      this.#later(2_500, () => world.heal(name, user, { oneWay }));
-    } else if (draw < 0.85) {
-      if (element?.kind === 'element' && !element.node.suspended) element.drain();
-      world.clock.setTimer(1_000, () => this.#kill(name));
-    } else {
-      world.setLink(name, user, { loss: 0.1, bytesPerSecond: 20_000 });
-      this.#later(2_500, () => world.setLink(name, user, { loss: 0, bytesPerSecond: Infinity }));
-    }
-    this.#later(800, () => this.#strike());
-  }
-
-  #heal(name: string): void {
-    for (const user of users) {
-      this.#world.heal(name, user);
-      this.#world.setLink(name, user, { loss: 0, bytesPerSecond: Infinity });
-    }
-    this.#world.resume(name);
-    this.#startElement(name);
+    this.#world.clock.setTimer(draw.exponential(240), () => this.#use(session));
   }
 }

@@ -1,0 +1,116 @@
+import type { Association } from '@rserpool/core';
+import { ServedCommitSession } from '@rserpool/core/internal';
+import type { ElementService, ServiceContext } from '@rserpool/world';
+import { decode, emptyChain, encode, extended, noteProtocolId } from './chain.ts';
+import type { Chain, CommitCounts, Link } from './chain.ts';
+
+const maxWorkMs = 30;
+/** With this many unread messages, a server stops receiving. */
+const maxUnread = 30;
+
+export function chainService(context: ServiceContext, counts: CommitCounts): ElementService {
+  const sessions = new Set<ChainServer>();
+  return {
+    get sessionCount() {
+      return sessions.size;
+    },
+    accept(association) {
+      const server: ChainServer = new ChainServer(association, context, counts, () =>
+        sessions.delete(server),
+      );
+      sessions.add(server);
+      if (!context.accepts()) server.engine.reject();
+      return server.engine;
+    },
+    handOverAll() {
+      for (const server of sessions) server.drain();
+    },
+  };
+}
+
+/** Acts like a loop that commits full batches, and the rest after its end. It has no timer for batches, and skips no duplicate. */
+class ChainServer {
+  readonly engine: ServedCommitSession;
+  readonly #context: ServiceContext;
+  readonly #counts: CommitCounts;
+  #unread: (Link | 'end')[] = [];
+  #batch: Link[] = [];
+  #chain = emptyChain;
+  #isWorking = false;
+
+  constructor(association: Association, context: ServiceContext, counts: CommitCounts, onDown: () => void) {
+    this.#context = context;
+    this.#counts = counts;
+    const { host, poolHandle, seal } = context;
+    const ignore = (): void => undefined;
+    this.engine = new ServedCommitSession(
+      association,
+      { host, poolHandle, seal },
+      {
+        onState: (state) => (this.#chain = decode(state) as Chain),
+        onMessage: ({ data }) => this.#push(decode(data) as Link),
+        onMessagesEnded: () => this.#push('end'),
+        onWritable: () => this.#work(),
+        onDown,
+        onNewSession: ignore,
+        onStateRefused: ignore,
+        onSealFailed: ignore,
+        onCloseAcknowledged: ignore,
+      },
+    );
+  }
+
+  drain(): void {
+    this.#counts.drainedSessions++;
+    this.engine.beginClose();
+    this.#unread = [];
+    this.#push('end');
+  }
+
+  #push(item: Link | 'end'): void {
+    if (this.#unread.push(item) === maxUnread) this.engine.pause();
+    this.#work();
+  }
+
+  #work(): void {
+    if (this.#isWorking || this.engine.isCongested || this.engine.hasEnded) return;
+    const item = this.#unread.shift();
+    if (item === undefined) {
+      this.engine.resume();
+      return;
+    }
+    const { host, random } = this.#context;
+    this.#isWorking = true;
+    host.setTimer(random.nextBetween(0, maxWorkMs), () => {
+      this.#isWorking = false;
+      if (item === 'end') this.#finish();
+      else if (item.kind === 'poison') this.engine.fail();
+      else this.#process(item);
+      this.#work();
+    });
+  }
+
+  #process(link: Link): void {
+    this.#counts.processed++;
+    this.#chain = extended(this.#chain, link);
+    if (link.id % 16 === 0) this.engine.send({ ...encode(link), payloadProtocolId: noteProtocolId });
+    if (this.#batch.push(link) >= link.batchSize || link.replyBytes > 0) this.#commit(link);
+  }
+
+  #finish(): void {
+    const last = this.#batch.at(-1);
+    if (last !== undefined) {
+      this.#counts.lastBatches++;
+      this.#commit(last);
+    }
+    if (this.engine.localEnd === 'closed') this.engine.close();
+  }
+
+  #commit({ id, replyBytes }: Link): void {
+    this.engine.commit(this.#batch.length, {
+      state: this.#batch.some(({ kind }) => kind === 'write') ? encode(this.#chain).data : undefined,
+      reply: replyBytes > 0 ? encode({ id, hash: this.#chain.hash }, replyBytes) : undefined,
+    });
+    this.#batch = [];
+  }
+}

@@ -1,0 +1,123 @@
+import { PoolWorld } from '@rserpool/world';
+import type { CallWorldOptions } from '../call-world/run-call-world.ts';
+import { ServerFaults, elements, registrars, startRegistrars, users } from '../call-world/server-faults.ts';
+import { Draw } from '../mixed-world/draw.ts';
+import { ChainClient, chainPool } from './chain-client.ts';
+import type { ClientKind } from './chain-client.ts';
+import { chainService } from './chain-service.ts';
+import { noCommitCounts } from './chain.ts';
+import type { CommitCounts } from './chain.ts';
+
+export interface CommitWorldResult {
+  readonly counts: CommitCounts & { readonly events: number };
+  /** The same for two runs that were alike. */
+  readonly digest: string;
+}
+
+/** Without faults, every session must end in this time. */
+const settlingMs = 120_000;
+
+/**
+ * Sessions with commits, under the faults of the call worlds. Each final state must include every message once and in order, except those
+ * that the client was told are not committed. Every fourth world uses our own SCTP, with packet loss.
+ * @throws WorldViolation when a promise is broken
+ */
+export function runCommitWorld(
+  seed: number,
+  { seconds = 40, observer }: CallWorldOptions = {},
+): CommitWorldResult {
+  const overSctp = seed % 4 === 0;
+  const world = new PoolWorld({
+    seed,
+    fidelity: overSctp ? 'rfc' : 'typed',
+    network: { failureDetectionMs: 2_500, connectTimeoutMs: 800, quality: { loss: overSctp ? 0.01 : 0 } },
+  });
+  if (observer !== undefined) world.observers.push(observer(world));
+  const run = new CommitWorld(world);
+  run.disturb(seconds * 1_000);
+  run.settle();
+  run.upgrade();
+  const counts = { ...run.counts, events: world.clock.eventsRun };
+  return { counts, digest: JSON.stringify([counts, world.clock.nowMs]) };
+}
+
+class CommitWorld {
+  readonly counts: CommitCounts = { ...noCommitCounts };
+  readonly #world: PoolWorld;
+  readonly #draw: Draw;
+  readonly #faults: ServerFaults;
+  readonly #clients = new Set<ChainClient>();
+
+  constructor(world: PoolWorld) {
+    this.#world = world;
+    this.#draw = new Draw(world.clock.randomStream('commits'));
+    this.#faults = new ServerFaults(world, this.#draw, (name) => this.#startElement(name));
+    startRegistrars(world);
+    for (const name of elements) this.#startElement(name);
+    world.clock.runFor(1_000);
+    for (const name of users) world.startUser(name, { registrars });
+  }
+
+  disturb(forMs: number): void {
+    const { clock } = this.#world;
+    const endMs = clock.nowMs + forMs;
+    this.#openSessions('patient', endMs);
+    this.#openSessions('impatient', endMs);
+    this.#faults.strikeWhile(() => clock.nowMs < endMs);
+    clock.runFor(forMs);
+  }
+
+  settle(): void {
+    this.#world.clock.runFor(2_000); // the last drain ends
+    for (const name of elements) this.#faults.heal(name);
+    this.#awaitSessions();
+    this.#world.clock.runFor(30_000); // all servers register again, and the queues of slow links empty
+  }
+
+  /** One server after the other drains. That is no failure, and no message runs twice. */
+  upgrade(): void {
+    const { clock } = this.#world;
+    const repeated = (): number => this.counts.processed - this.counts.committed;
+    const before = repeated();
+    for (const element of this.#world.elements()) {
+      this.#openSessions('calm', clock.nowMs);
+      clock.runFor(this.#draw.between(0, 500));
+      element.drain();
+      this.#awaitSessions();
+      this.#world.kill(element.name);
+      this.#startElement(element.name);
+      clock.runFor(1_000);
+    }
+    if (repeated() !== before)
+      this.#world.violation('drains-repeat-nothing', `${repeated() - before} messages ran again`);
+  }
+
+  /** Each user opens a session, and until `endMs` replaces it when it has ended. */
+  #openSessions(kind: ClientKind, endMs: number, among = this.#world.users()): void {
+    for (const user of among) {
+      const onEnd = (): void => {
+        this.#clients.delete(client);
+        if (this.#world.clock.nowMs < endMs) this.#openSessions(kind, endMs, [user]);
+      };
+      const client = new ChainClient(user, { kind, draw: this.#draw, counts: this.counts, onEnd });
+      this.#clients.add(client);
+    }
+  }
+
+  #awaitSessions(): void {
+    this.#world.clock.runUntil(() => this.#clients.size === 0, settlingMs);
+    const [stuck] = this.#clients;
+    stuck?.violation('sessions-end', `it is still open after ${settlingMs} ms without faults`);
+  }
+
+  #startElement(name: string): void {
+    if (this.#world.process(name) !== undefined) return;
+    this.#world.startElement(name, {
+      pool: chainPool,
+      registrars,
+      elementId: 101 + elements.findIndex((element) => element === name),
+      reregistrationIntervalMs: 5_000,
+      service: (context) => chainService(context, this.counts),
+    });
+  }
+}
