@@ -2,6 +2,7 @@ import { integerFrom, readOptions, refuse } from '../../scripts/command-line.ts'
 import { runSuite } from './run-suite.ts';
 import {
   callSuite,
+  commitSuite,
   partitionSuite,
   poolSuite,
   roamingSuite,
@@ -47,7 +48,7 @@ const suites = sara
       ? [callSuite]
       : steps
         ? [stepSuite]
-        : [poolSuite, partitionSuite];
+        : [poolSuite, partitionSuite, commitSuite];
 const names = suites.flatMap(({ mutations }) => mutations.map(({ name }) => name));
 const unknown = only.filter((name) => !names.includes(name));
 if (unknown.length > 0) refuse(`--only: no mutation is called ${unknown.join(', ')}; see test/mutations`);

@@ -4,6 +4,7 @@ import { mutate } from './mutation.ts';
 import type { Mutation } from './mutation.ts';
 import {
   callSuite,
+  commitSuite,
   partitionSuite,
   poolSuite,
   roamingSuite,
@@ -22,7 +23,7 @@ const example: Mutation = {
 
 describe('mutations', () => {
   describe.each([
-    ['core', [...poolSuite.mutations, ...partitionSuite.mutations]],
+    ['core', [...poolSuite.mutations, ...partitionSuite.mutations, ...commitSuite.mutations]],
     ['call-engine', [...callSuite.mutations, ...stepSuite.mutations]],
     ['sara', [...saraSuite.mutations, ...roamingSuite.mutations]],
     ['sctp', sctpSuite.mutations],
@@ -35,7 +36,7 @@ describe('mutations', () => {
   });
 
   it.each([
-    ['pools and calls', [poolSuite, partitionSuite, callSuite, stepSuite]],
+    ['pools and calls', [poolSuite, partitionSuite, commitSuite, callSuite, stepSuite]],
     ['sara', [saraSuite, roamingSuite]],
     ['sctp', [sctpSuite]],
   ])('of %s have names of their own', (_, suites) => {

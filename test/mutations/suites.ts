@@ -1,6 +1,7 @@
 import { callMutations } from './call-mutations.ts';
 import { choiceMutations } from './choice-mutations.ts';
 import { clientMutations } from './client-mutations.ts';
+import { commitMutations } from './commit-mutations.ts';
 import { handlespaceMutations } from './handlespace-mutations.ts';
 import type { Mutation } from './mutation.ts';
 import { partitionMutations } from './partition-mutations.ts';
@@ -21,8 +22,8 @@ export interface MutationSuite {
   readonly package: string;
   readonly mutations: readonly Mutation[];
   /** Which worlds try-mutation.mjs runs. */
-  readonly worlds: 'mixed' | 'partitions' | 'sctp' | 'calls' | 'steps' | 'sara' | 'roaming';
-  /** Of a world: virtual minutes with faults of a mixed world, seconds of a world of calls or steps, faults of a world of SARA; for SCTP, a factor. */
+  readonly worlds: 'mixed' | 'partitions' | 'sctp' | 'calls' | 'commits' | 'steps' | 'sara' | 'roaming';
+  /** Of a world: virtual minutes with faults of a mixed world, seconds of a world of calls, commits or steps, faults of a world of SARA; for SCTP, a factor. */
   readonly length: number;
   /** Worlds that a mutation may survive before it counts as not caught. */
   readonly seeds: number;
@@ -34,6 +35,14 @@ export const poolSuite: MutationSuite = {
   worlds: 'mixed',
   length: 3,
   seeds: 500,
+};
+
+export const commitSuite: MutationSuite = {
+  package: 'core',
+  mutations: commitMutations,
+  worlds: 'commits',
+  length: 40,
+  seeds: 100,
 };
 
 /** Its seeds enumerate all sets of cut links, first with sessions and then with calls. */

@@ -4,13 +4,15 @@ import { register } from 'node:module';
 
 const { module, worlds, length, seeds } = JSON.parse(process.argv[2]);
 if (module !== undefined) register('./mutation-hook.mjs', import.meta.url, { data: module });
-const { runCallWorld, runMixedWorld, runPartitionWorld, runSctpWorld } = await import('@rserpool/testkit');
+const { runCallWorld, runCommitWorld, runMixedWorld, runPartitionWorld, runSctpWorld } =
+  await import('@rserpool/testkit');
 const { WorldViolation } = await import('@rserpool/world');
 const runWorld = {
   mixed: (seed) => runMixedWorld(seed, { minutes: length }),
   partitions: (seed) => runPartitionWorld(seed),
   sctp: (seed) => runSctpWorld(seed, { length }),
   calls: (seed) => runCallWorld(seed, { seconds: length }),
+  commits: (seed) => runCommitWorld(seed, { seconds: length }),
   steps: async (seed) => (await import('../worlds/step-world/run-step-world.ts')).runStepWorld(seed, length),
   sara: async (seed) => (await import('../../packages/sara/test/call-world.ts')).runCallWorld(seed, length),
   roaming: async (seed) =>
