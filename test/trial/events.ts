@@ -33,8 +33,19 @@ export interface Proxied {
   readonly sinceMs: number;
 }
 
+/** A session with commits has ended. */
+export interface ChainCounts {
+  readonly messages: number;
+  /** Requests that have timed out. */
+  readonly withdrawn: number;
+  /** Without those that withdraw a request. */
+  readonly failovers: number;
+  readonly failoversInClose: number;
+}
+
 export type Report =
   | Proxied
+  | ({ readonly event: 'chain' } & ChainCounts)
   /** A web server has got the head of such a request. */
   | { readonly event: 'arrived'; readonly id: string }
   | { readonly event: 'joined'; readonly pool: string; readonly elementId: number }

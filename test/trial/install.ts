@@ -25,6 +25,8 @@ export async function install(folder: string, source = root): Promise<void> {
   run('npm', 'install', '--offline', '--no-audit', '--no-fund', tarball);
   await build({
     entryPoints: [
+      'chain-client',
+      'chain-server',
       'client',
       'monitor',
       'server',

@@ -17,6 +17,7 @@ Options
   --transport NAME  ${transports.join(', ')}; several run side by side (all)
   --seed N          of the traffic and the faults (1)
   --package PATH    a tarball of rserpool, or a checkout after "npm run build:packages" (this one)
+  --commits         sessions with commits instead of the shop and the file service
   --keep            keep the log of a run that passes
 
 Example
@@ -31,6 +32,7 @@ const values = readOptions(help, {
   transport: { type: 'string', multiple: true, default: [...transports] },
   seed: { type: 'string', default: '1' },
   package: { type: 'string' },
+  commits: { type: 'boolean', default: false },
   keep: { type: 'boolean', default: false },
 });
 const minutes = numberFrom(0.1, 'minutes', values.minutes);
@@ -54,6 +56,7 @@ const runs = chosen.map(async (transport) => {
   const progress = (line: string): void => console.error(`${transport} ${line}`);
   const { failure, counts, memory } = await runTrial({
     transport,
+    traffic: values.commits ? 'commits' : 'mixed',
     minutes,
     seed,
     project,

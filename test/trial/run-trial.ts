@@ -6,7 +6,7 @@ import { demoUserSummary } from '../../packages/demo/src/demo-result.ts';
 import { armedShare, crowdedOut } from './blame.ts';
 import type { History } from './blame.ts';
 import { nowMs } from './events.ts';
-import type { Memory, TimedReport } from './events.ts';
+import type { ChainCounts, Memory, TimedReport } from './events.ts';
 import { runRound, slowLine } from './faults.ts';
 import { JobTraffic } from './job-traffic.ts';
 import { Journal } from './journal.ts';
@@ -20,11 +20,12 @@ import {
 } from './judge.ts';
 import { until } from './member.ts';
 import { calmMs, schedule, slowHost } from './schedule.ts';
-import type { Transport } from './schedule.ts';
+import type { Traffic, Transport } from './schedule.ts';
 import { Site, registrarId } from './site.ts';
 
 export interface TrialOptions {
   readonly transport: Transport;
+  readonly traffic: Traffic;
   /** Of traffic with faults. */
   readonly minutes: number;
   readonly seed: number;
@@ -52,10 +53,10 @@ const shownProblems = 12;
 
 /** Runs seeded traffic under seeded faults, and judges it: see README.md. */
 export async function runTrial(options: TrialOptions): Promise<TrialResult> {
-  const { transport, minutes, seed, project, progress = () => undefined } = options;
+  const { transport, traffic, minutes, seed, project, progress = () => undefined } = options;
   const folder = mkdtempSync(join(tmpdir(), `rserpool-trial-${transport}-`));
   const journal = new Journal(transport, join(folder, 'all.log'), progress);
-  const site = new Site({ transport, seed, project, folder, journal });
+  const site = new Site({ transport, traffic, seed, project, folder, journal });
   const over = new AbortController();
   const signal = AbortSignal.any([over.signal, ...(options.signal ? [options.signal] : [])]);
   const memory: Record<string, Memory[]> = {};
@@ -70,7 +71,10 @@ export async function runTrial(options: TrialOptions): Promise<TrialResult> {
   const problems = journal.verdict();
   const result = {
     failure: undefined,
-    counts: { ...countsOf(journal.history), jobs: journal.succeededJobs },
+    counts:
+      traffic === 'commits'
+        ? commitCountsOf(journal.history)
+        : { ...countsOf(journal.history), jobs: journal.succeededJobs },
     memory,
   };
   for (const problem of problems) journal.write('VERDICT', problem);
@@ -83,7 +87,7 @@ export async function runTrial(options: TrialOptions): Promise<TrialResult> {
     `The trial has failed on ${transport} with ${problems.length} problems. The first ones:`,
     ...problems.slice(0, shownProblems),
     `All problems, and the output of every process: ${journal.file}`,
-    `The same traffic and faults: npm run trial -- --transport ${transport} --seed ${seed} --minutes ${minutes}`,
+    `The same traffic and faults: npm run trial -- ${traffic === 'commits' ? '--commits ' : ''}--transport ${transport} --seed ${seed} --minutes ${minutes}`,
   ];
   return { ...result, failure: failure.join('\n') };
 }
@@ -94,6 +98,7 @@ async function conduct(
   memory: Record<string, Memory[]>,
   {
     transport,
+    traffic,
     seed,
     minutes,
     signal,
@@ -108,7 +113,10 @@ async function conduct(
   await until(() => disagreement(site), 1_000);
   journal.note(`${site.members.length} processes are ready`);
   for (const client of clients) client.go();
-  await Promise.all([sleep(warmUpMs), transport === 'tls' && checkRoles(site, journal)]);
+  await Promise.all([
+    sleep(warmUpMs),
+    transport === 'tls' && traffic === 'mixed' && checkRoles(site, journal),
+  ]);
   await Promise.all(clients.map((client) => client.rest()));
   await Promise.all(monitored.map(async (member) => (memory[member.name] = [await member.memory()])));
 
@@ -116,7 +124,7 @@ async function conduct(
   const machines = site.of('machine');
   const jobs = machines.length === 0 ? undefined : new JobTraffic(site, journal, join(folder, 'jobs'), seed);
   signal.addEventListener('abort', () => jobs?.rest());
-  for (const [round, tracks] of schedule(transport, seed, minutes).entries()) {
+  for (const [round, tracks] of schedule(transport, seed, minutes, traffic).entries()) {
     if (round > 0) await sleep(calmMs, undefined, { signal });
     await runRound(site, tracks, journal, signal);
   }
@@ -150,15 +158,18 @@ async function conduct(
   await Promise.all(machines.map((machine) => machine.kill()));
   for (const roles of [['front', 'client', 'ping'], ['server'], ['registrar']] as const)
     await Promise.all(roles.flatMap((role) => site.of(role)).map((member) => member.end()));
-  const receipts = reportsOf(journal.history, 'receipt').map(({ key, cents }) => [key, cents] as const);
-  const { unknownOrders, failed, operations } = countsOf(journal.history);
-  const problems = [
+  for (const problem of finalProblems(site, journal.history)) journal.problem(problem);
+  journal.note('all processes have ended');
+}
+
+function finalProblems(site: Site, history: History): readonly string[] {
+  const receipts = reportsOf(history, 'receipt').map(({ key, cents }) => [key, cents] as const);
+  const { unknownOrders, failed, operations } = countsOf(history);
+  return [
     ...site.of('ping').flatMap((ping) => userProblems(demoUserSummary(ping.name, ping.last('summary')))),
     ...ledgerProblems(site.charges(), receipts, unknownOrders),
     ...failedShareProblems(failed, operations),
   ];
-  for (const problem of problems) journal.problem(problem);
-  journal.note('all processes have ended');
 }
 
 /** A registrar has a socket for each process whose home it is. Faults move those to other registrars, so only the sum stays. */
@@ -216,6 +227,22 @@ function reportsOf<Name extends TimedReport['event']>(
   return reports
     .map(({ report }) => report)
     .filter((report): report is TimedReport & { event: Name } => report.event === name);
+}
+
+function commitCountsOf(history: History) {
+  const { faults, errors, starved } = countsOf(history);
+  const chains = reportsOf(history, 'chain');
+  const sumOf = (name: keyof ChainCounts): number => chains.reduce((sum, chain) => sum + chain[name], 0);
+  return {
+    faults,
+    sessions: chains.length,
+    messages: sumOf('messages'),
+    withdrawn: sumOf('withdrawn'),
+    failovers: sumOf('failovers'),
+    failoversInClose: sumOf('failoversInClose'),
+    errors,
+    starved,
+  };
 }
 
 /** In a run that passes, all failovers, outages and errors are excused ones. */

@@ -4,6 +4,9 @@ import { Draw } from './draw.ts';
 export const transports = ['tls', 'tcp', 'sctp-udp'] as const;
 export type Transport = (typeof transports)[number];
 
+/** With 'commits', the only pool has sessions with commits. Otherwise there are calls, HTTP requests, pings and jobs. */
+export type Traffic = 'mixed' | 'commits';
+
 export const hosts = [1, 2, 3] as const;
 export const slowHost = 3;
 /** Each host has a server of each. */
@@ -50,35 +53,57 @@ export function lineFaults(transport: Transport): readonly LineFaultKind[] {
 }
 
 /** Each round has every kind of fault. Times count from the start of their round. */
-export function schedule(transport: Transport, seed: number, minutes: number): readonly (readonly Track[])[] {
+export function schedule(
+  transport: Transport,
+  seed: number,
+  minutes: number,
+  traffic: Traffic = 'mixed',
+): readonly (readonly Track[])[] {
   const rounds = Math.ceil((minutes * 60_000) / roundMs);
   return Array.from({ length: rounds }, (_, round) => {
     const leftMs = minutes * 60_000 - round * roundMs;
     // The registrar that lasts does so in the second half.
-    const tracks = roundOf(new Draw(seed, `round ${round}`), transport, round, round < rounds / 2);
+    const tracks = roundOf(
+      new Draw(seed, `round ${round}`),
+      { transport, traffic },
+      round,
+      round < rounds / 2,
+    );
     return tracks.map((track) => track.filter(({ atMs }) => atMs < leftMs));
   });
 }
 
-function roundOf(draw: Draw, transport: Transport, round: number, hasOutage: boolean): readonly Track[] {
+interface Slot<Kind> {
+  readonly kind: Kind;
+  readonly atMs: number;
+  readonly durationMs: number;
+}
+
+/** One fault of each kind, in random order, from `startMs` to the calm end of the round. */
+function drawSlots<Kind extends string>(draw: Draw, kinds: readonly Kind[], startMs: number): Slot<Kind>[] {
+  const slotMs = Math.floor((roundMs - calmMs - startMs) / kinds.length);
+  return draw.shuffled(kinds).map((kind, index) => {
+    const longestMs = Math.min(14_000, slotMs - 2_000);
+    // A line must be slow for longer than any timeout for silence, and a stop or a bad handler is most telling if it lasts as long.
+    const durationMs = draw.integer(
+      ['throttle', 'stop', 'throw', 'hang'].includes(kind) ? 8_000 : 2_000,
+      longestMs,
+    );
+    return { kind, atMs: startMs + index * slotMs + draw.integer(0, longestMs - durationMs), durationMs };
+  });
+}
+
+function roundOf(
+  draw: Draw,
+  { transport, traffic }: { readonly transport: Transport; readonly traffic: Traffic },
+  round: number,
+  hasOutage: boolean,
+): readonly Track[] {
   const afterOutageMs = leadMs + outageSlotMs;
   // In every other round nothing else happens during the outage, so that nothing excuses a pause.
   const fromMs = hasOutage && round % 2 === 0 ? afterOutageMs : leadMs;
-  const slots = <Kind extends string>(
-    kinds: readonly Kind[],
-    startMs = fromMs,
-  ): { kind: Kind; atMs: number; durationMs: number }[] => {
-    const slotMs = Math.floor((roundMs - calmMs - startMs) / kinds.length);
-    return draw.shuffled(kinds).map((kind, index) => {
-      const longestMs = Math.min(14_000, slotMs - 2_000);
-      // A line must be slow for longer than any timeout for silence, and a stop or a bad handler is most telling if it lasts as long.
-      const durationMs = draw.integer(
-        ['throttle', 'stop', 'throw', 'hang'].includes(kind) ? 8_000 : 2_000,
-        longestMs,
-      );
-      return { kind, atMs: startMs + index * slotMs + draw.integer(0, longestMs - durationMs), durationMs };
-    });
-  };
+  const slots = <Kind extends string>(kinds: readonly Kind[], startMs = fromMs): Slot<Kind>[] =>
+    drawSlots(draw, kinds, startMs);
   const hostFor = (kind: ProcessFaultKind, among: readonly number[] = hosts): number =>
     draw.oneOf(among.filter((host) => host !== lastingHost || ['stop', 'slow', 'drain'].includes(kind)));
   const servers = (among: readonly string[]): Track =>
@@ -98,7 +123,7 @@ function roundOf(draw: Draw, transport: Transport, round: number, hasOutage: boo
     hasOutage ? afterOutageMs : leadMs,
   ).map((slot): Fault => ({ ...slot, on: 'registrar', member: `registrar-${hostFor(slot.kind)}` }));
   const machines = machineHosts(transport);
-  return [
+  const tracks: Track[] = [
     hasOutage ? [outage, ...registrars] : registrars,
     servers(['files']),
     servers(services.filter((service) => service !== 'files')),
@@ -123,6 +148,17 @@ function roundOf(draw: Draw, transport: Transport, round: number, hasOutage: boo
       on: 'server',
       member: `carts-${draw.oneOf(hosts)}`,
     })),
+  ];
+  if (traffic === 'mixed') return tracks;
+  // Every server has faults, since sessions would otherwise gather at the healthy one.
+  const chainServers = hosts.map((host): Track =>
+    slots<ProcessFaultKind>(
+      host === lastingHost ? ['stop', 'drain', 'drain'] : ['kill', 'kill', 'stop', 'restart', 'drain'],
+    ).map((slot) => ({ ...slot, on: 'server', member: `chains-${host}` })),
+  );
+  return [
+    ...tracks.filter((track) => track.every(({ on }) => on !== 'server' && on !== 'machine')),
+    ...chainServers,
   ];
 }
 

@@ -10,7 +10,7 @@ import { viewSchema } from './judge.ts';
 import type { RegistrarView } from './judge.ts';
 import { Member } from './member.ts';
 import { clientHosts, frontHost, hosts, machineHosts, runHost, services, slowHost } from './schedule.ts';
-import type { Transport } from './schedule.ts';
+import type { Traffic, Transport } from './schedule.ts';
 import { ports } from './traffic/web-service.ts';
 
 const access = `registrar registrar
@@ -19,13 +19,15 @@ carts use payments
 payments serve payments
 files serve files folders Web
 ping-pong serve PingPongPool
-web use carts files folders PingPongPool Web
+chains serve chains
+web use chains carts files folders PingPongPool Web
 machine serve ScriptingPool
 run use ScriptingPool
 operator operate
 `;
 const poolsOf = {
   carts: ['carts'],
+  chains: ['chains'],
   payments: ['payments'],
   files: ['files', 'folders', 'Web'],
   'ping-pong': ['PingPongPool'],
@@ -34,6 +36,7 @@ const command = 'node_modules/rserpool/bin/rserpool.js';
 
 export interface SiteOptions {
   readonly transport: Transport;
+  readonly traffic: Traffic;
   readonly seed: number;
   /** A folder that `install` has filled. */
   readonly project: string;
@@ -52,7 +55,6 @@ export class Site {
 
   constructor(options: SiteOptions) {
     this.#options = options;
-    const { seed, folder } = options;
     for (const host of hosts) {
       const { address } = this.machine(host);
       const peers = this.#machines.flatMap((other) =>
@@ -62,61 +64,9 @@ export class Site {
         ...[command, 'registrar', '--json', '--id', String(registrarId(member))],
         ...['--asap', address, '--enrp', address, ...peers],
       ]);
-      const pingPong = [
-        command,
-        'serve',
-        'ping-pong',
-        '--json',
-        '--cookie-keys',
-        join(folder, 'cookie-keys.txt'),
-        '--cookie-encrypt',
-      ];
-      for (const service of services)
-        this.#add('server', service, host, () => (service === 'ping-pong' ? pingPong : ['server.js']));
     }
-    const fronts = {
-      proxy: ['Web', '--mode', 'http'],
-      gateway: ['carts'],
-    };
-    for (const kind of ['proxy', 'gateway'] as const)
-      this.#add('front', kind, frontHost, () => [
-        command,
-        kind,
-        ...fronts[kind],
-        '--listen',
-        String(ports[kind]),
-        '--json',
-      ]);
-    // The role of `run` is all that it needs.
-    for (const host of machineHosts(options.transport))
-      this.#add('machine', 'machine', host, () => [
-        command,
-        'serve',
-        'scripting',
-        '--json',
-        '--jobs',
-        '2',
-        '--allow-unsigned',
-      ]);
-    let lives = 0;
-    for (const host of clientHosts)
-      this.#add('client', 'client', host, () => [
-        'client.js',
-        String(seed),
-        `life ${++lives}`,
-        String(host === frontHost),
-      ]);
-    this.#add('ping', 'ping', slowHost, () => [
-      command,
-      'ping',
-      '--json',
-      '--interval',
-      '50',
-      '--silence',
-      '5000',
-      '--wait',
-      '30000',
-    ]);
+    if (options.traffic === 'commits') this.#addCommitTraffic();
+    else this.#addMixedTraffic();
   }
 
   of(role: Member['role']): readonly Member[] {
@@ -197,6 +147,74 @@ export class Site {
   async close(): Promise<void> {
     await Promise.all(this.members.map((member) => member.kill()));
     await this.#lan.close();
+  }
+
+  #addCommitTraffic(): void {
+    const { seed } = this.#options;
+    for (const host of hosts) this.#add('server', 'chains', host, () => ['chain-server.js']);
+    let lives = 0;
+    for (const host of clientHosts)
+      this.#add('client', 'client', host, () => ['chain-client.js', String(seed), `life ${++lives}`]);
+  }
+
+  #addMixedTraffic(): void {
+    const { seed, folder, transport } = this.#options;
+    for (const host of hosts) {
+      const pingPong = [
+        command,
+        'serve',
+        'ping-pong',
+        '--json',
+        '--cookie-keys',
+        join(folder, 'cookie-keys.txt'),
+        '--cookie-encrypt',
+      ];
+      for (const service of services)
+        this.#add('server', service, host, () => (service === 'ping-pong' ? pingPong : ['server.js']));
+    }
+    const fronts = {
+      proxy: ['Web', '--mode', 'http'],
+      gateway: ['carts'],
+    };
+    for (const kind of ['proxy', 'gateway'] as const)
+      this.#add('front', kind, frontHost, () => [
+        command,
+        kind,
+        ...fronts[kind],
+        '--listen',
+        String(ports[kind]),
+        '--json',
+      ]);
+    // The role of `run` is all that it needs.
+    for (const host of machineHosts(transport))
+      this.#add('machine', 'machine', host, () => [
+        command,
+        'serve',
+        'scripting',
+        '--json',
+        '--jobs',
+        '2',
+        '--allow-unsigned',
+      ]);
+    let lives = 0;
+    for (const host of clientHosts)
+      this.#add('client', 'client', host, () => [
+        'client.js',
+        String(seed),
+        `life ${++lives}`,
+        String(host === frontHost),
+      ]);
+    this.#add('ping', 'ping', slowHost, () => [
+      command,
+      'ping',
+      '--json',
+      '--interval',
+      '50',
+      '--silence',
+      '5000',
+      '--wait',
+      '30000',
+    ]);
   }
 
   #add(

@@ -1,4 +1,4 @@
-// One round of the trial, on each transport or only on TRIAL_TRANSPORT: README.md.
+// One round of the trial, on each transport or only on TRIAL_TRANSPORT, and one with commits on SCTP and TLS: README.md.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -24,7 +24,14 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('tc', 'nft', 'flock')))('t
   });
 
   async function passes(transport: Transport, { expect, signal }: TestContext): Promise<void> {
-    const { failure, counts } = await runTrial({ transport, minutes: 2, seed: 1, project, signal });
+    const { failure, counts } = await runTrial({
+      transport,
+      traffic: 'mixed',
+      minutes: 2,
+      seed: 1,
+      project,
+      signal,
+    });
     if (failure !== undefined) expect.fail(failure);
     // Without these, the judge has seen nothing.
     for (const name of ['operations', 'orders', 'gatewayOrders', 'proxied', 'failovers'])
@@ -36,4 +43,22 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('tc', 'nft', 'flock')))('t
   const options = { timeout: 900_000 };
   // One at a time: calls have real timeouts, and two trials saturate a small machine.
   test.for(chosen)(title, options, passes);
+
+  test.for(['sctp-udp', 'tls'] as const)(
+    'a state with commits includes every message once on %s',
+    options,
+    async (transport, { expect, signal }) => {
+      const { failure, counts } = await runTrial({
+        transport,
+        traffic: 'commits',
+        minutes: 2,
+        seed: 1,
+        project,
+        signal,
+      });
+      if (failure !== undefined) expect.fail(failure);
+      for (const name of ['messages', 'withdrawn', 'failovers', 'failoversInClose'])
+        expect(counts[name], name).toBeGreaterThan(0);
+    },
+  );
 });

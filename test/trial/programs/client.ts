@@ -1,5 +1,4 @@
 // Makes the seeded traffic. The lines "go" and "rest" on standard input start and stop it, and the end of the input ends the process.
-import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cart } from '../../../examples/shop/carts.ts';
 import { Draw } from '../draw.ts';
@@ -10,6 +9,7 @@ import type { Folder, files } from '../traffic/file-service.ts';
 import { fileEpisodes, knockAt } from '../traffic/file-episodes.ts';
 import { httpEpisodes } from '../traffic/http-episodes.ts';
 import { shopEpisodes } from '../traffic/shop-episodes.ts';
+import { followCommands } from './commands.ts';
 import { connect } from './observed.ts';
 
 /** The average of a lane. It leaves a small machine room for three trials at once. */
@@ -82,16 +82,5 @@ async function knockWhile(lanesPlay: Promise<unknown>): Promise<void> {
   await Promise.all(knocks);
 }
 
-let rest = new AbortController();
-let playing: Promise<unknown> = Promise.resolve();
-report({ event: 'resting' });
-for await (const line of createInterface({ input: process.stdin })) {
-  rest.abort();
-  await playing;
-  if (line === 'rest') report({ event: 'resting' });
-  else {
-    rest = new AbortController();
-    playing = knockWhile(Promise.all(lanes.map((lane) => play(lane, rest.signal))));
-  }
-}
+await followCommands((signal) => knockWhile(Promise.all(lanes.map((lane) => play(lane, signal)))));
 await Promise.all(Object.values(pools).map((pool) => pool.close()));

@@ -27,10 +27,14 @@ function reportLeft(elementId: number, reason: string): void {
   report({ event: 'left', elementId, reason, sinceMs: nowMs() });
 }
 
+export const printLog: Log = (level, event, fields) => {
+  if (level !== 'debug') console.error(level, event, JSON.stringify(fields));
+};
+
 const log: Log = (level, event, fields) => {
   // `onFailover` tells of a session only when that goes on, which may be much later, and not of a server that never answered.
   if (event === 'failover') reportLeft(Number(fields?.['elementId']), String(fields?.['reason']));
-  if (level !== 'debug') console.error(level, event, JSON.stringify(fields));
+  printLog(level, event, fields);
 };
 
 function hasAilment(kind: 'throw' | 'hang'): boolean {
