@@ -1,6 +1,6 @@
 // RSPLIB with ours over our SCTP in UDP: our user uses its registrar and elements, and its pingpongclient fails over from our element to its own
 // timeout: 240
-import { deepEqual, equal } from 'node:assert/strict';
+import { deepEqual, equal, rejects } from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { after, before, it } from 'node:test';
 import { PingPongClient, servePingPong } from '@rserpool/services';
@@ -56,6 +56,13 @@ function readInKernelPlace(file: string): string {
   return execFileSync('ip', ['netns', 'exec', 'kernel', 'cat', file], { encoding: 'utf8' });
 }
 
+function expectNoCommits(pool: string): Promise<void> {
+  return rejects(user.openSession(pool, { commits: true }), {
+    code: 'no-element',
+    message: /has not agreed to 'commits'.*RSPLIB/,
+  });
+}
+
 it("our pool user resolves a pool handle with rspregistrar, and gets an echo from RSPLIB's element", async () => {
   await until(async () => {
     const elements = await user.resolve('EchoPool').catch(() => []);
@@ -65,6 +72,9 @@ it("our pool user resolves a pool handle with rspregistrar, and gets an echo fro
   equal((await session.request('hello over UDP')).text(), 'hello over UDP');
   await session.close();
 });
+
+it("a session with commits does not open at RSPLIB's echo element, and its error says why", () =>
+  expectNoCommits('EchoPool'));
 
 it("RSPLIB's pingpongclient finds our element through rspregistrar, and gets its pongs", async () => {
   element = await servePingPong({ ...ours, listen: `sctp://${ourHost}:0?udp=9899` });
@@ -92,5 +102,8 @@ it("our ping-pong client gets pongs from RSPLIB's element, which is now the only
   const { sent, answered, replyNumberGaps, replyNumberRepeats } = summary;
   deepEqual([sent, answered, replyNumberGaps, replyNumberRepeats], [10, 10, 0, 0]);
 });
+
+it("nor does a session with commits open at RSPLIB's ping-pong element", () =>
+  expectNoCommits('PingPongPool'));
 
 it('tshark finds no error in our packets', () => expectNoErrors(capture, [ourHost]));
