@@ -1,5 +1,8 @@
 import type { Message } from '../port/association.ts';
 
+/** Takes the place of a removed message, so that its memory is freed at once. */
+const removed: Message = { payloadProtocolId: 0, streamId: 0, data: new Uint8Array(0) };
+
 /** Messages that wait to be sent to an element, the oldest first. */
 export class Outbox {
   readonly #maxMessages: number;
@@ -57,7 +60,7 @@ export class Outbox {
   shift(): Message | undefined {
     const message = this.#messages[this.#first];
     if (message === undefined) return undefined;
-    this.#first++;
+    this.#messages[this.#first++] = removed;
     this.#sizeBytes -= message.data.length;
     if (this.#first * 2 >= this.#messages.length) {
       this.#messages.splice(0, this.#first);

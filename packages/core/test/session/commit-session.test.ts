@@ -189,3 +189,27 @@ it.each([
   expect(user.events).toEqual(['open 1', `left 1: ${reason}`, 'resumed at 2']);
   expect(second).toEqual(['(new)', ...resent]);
 });
+
+it('names a silent server as the cause at every moment, also while it leaves it', () => {
+  const world = new SessionWorld();
+  world.startRawElement(1, () => ({ onUp: ignore, onMessage: ignore, onWritable: ignore, onDown: ignore }));
+  const { session } = open(world);
+  world.clock.runFor(100);
+  world.clock.runUntil(() => session.problem === undefined, 20_000);
+  expect(session.problem).toMatch(/is silent/);
+});
+
+it.each([
+  ['message', 1_000_000, 1],
+  ['reply', 1, 1_000_000],
+])('waits beyond commitTimeoutMs for a large %s that is still moving', (_name, upBytes, downBytes) => {
+  const world = new SessionWorld(1, 'sctp');
+  world.network.setDelay('10.0.0.200', '10.0.0.1', { minMs: 50, maxMs: 50 });
+  startServer(world, 1, (served) => served.commit(1, { reply: message('x'.repeat(downBytes)) }));
+  const { session, user } = open(world, { commitTimeoutMs: 400 });
+  world.clock.runUntil(() => user.events.length > 0, 1_000);
+  session.send(message('x'.repeat(upBytes)));
+  session.close();
+  world.clock.runFor(60_000);
+  expect([user.events.at(-1), session.state.failovers]).toEqual(['ended: closed', 0]);
+});

@@ -31,7 +31,7 @@ export const commitProblems = {
   noWelcome:
     "the last server is silent, and has not agreed to 'commits'; it is either blocked, or runs RSPLIB or a release before 0.7, which need a session without that option",
   closedEarly:
-    "the last server closed the session without committing a message; 'serve' must call session.commit before it closes",
+    "the last server closed the session without committing a message; unless it was draining, check that 'serve' calls session.commit before it closes",
   timeout: (timeoutMs: number): string =>
     `the server has committed no message for ${timeoutMs} ms; 'serve' must pass every message to session.commit, including the last batch after its loop. If a batch is slow or large, raise 'commitTimeoutMs' or 'maxQueuedBytes'`,
   unreadReplies: (timeoutMs: number): string =>

@@ -108,7 +108,17 @@ export class CommitLink implements AssociationHandler {
     return this.#state.name === 'open' || this.#state.name === 'half-closed';
   }
 
-  get isGreeting(): boolean {
+  /** Why the server has not agreed to commits so far; undefined if it has. */
+  get greetingEnd(): LinkEnd | undefined {
+    if (this.agreedAtMs !== undefined) return undefined;
+    return this.#state.name === 'left' ? this.#state.end : 'no-welcome';
+  }
+
+  get isReceivingCommit(): boolean {
+    return this.#partial !== undefined;
+  }
+
+  get #isGreeting(): boolean {
     return this.#state.name === 'greeting';
   }
 
@@ -145,7 +155,7 @@ export class CommitLink implements AssociationHandler {
     if (this.#state.name === 'left') return;
     const partial = this.#partial;
     if (message.payloadProtocolId === PayloadProtocol.asap) this.#control.receive(message);
-    else if (this.isGreeting) this.#onUnexpected();
+    else if (this.#isGreeting) this.#onUnexpected();
     else if (partial === undefined) this.#owner.onMessage(message);
     else if (this.#awaitsCookie) this.#onUnexpected();
     else this.#collect(partial.notice, partial.cookie, message);
@@ -182,7 +192,7 @@ export class CommitLink implements AssociationHandler {
   }
 
   #onUnexpected(): void {
-    this.leave(this.isGreeting ? 'no-commits' : 'misbehaved');
+    this.leave(this.#isGreeting ? 'no-commits' : 'misbehaved');
   }
 
   #onControlMessage(message: AsapMessage): void {
@@ -196,9 +206,9 @@ export class CommitLink implements AssociationHandler {
   #onError(message: AsapError): void {
     const notice = noticeOf(message);
     if (isRejection(message)) this.leave('rejected');
-    else if (this.isGreeting && notice?.type === 'welcome') this.#onWelcome(notice);
-    else if (this.isGreeting && notice?.type === 'receipt') this.leave('rejected');
-    else if (this.isGreeting || this.#partial !== undefined) this.#onUnexpected();
+    else if (this.#isGreeting && notice?.type === 'welcome') this.#onWelcome(notice);
+    else if (this.#isGreeting && notice?.type === 'receipt') this.leave('rejected');
+    else if (this.#isGreeting || this.#partial !== undefined) this.#onUnexpected();
     else if (notice?.type === 'commit') this.#collect(notice);
     else if (notice?.type === 'receipt') this.#onReceipt(notice);
     else this.#onUnexpected();

@@ -97,7 +97,8 @@ export class CommitSessionEngine {
 
   /** Why the session makes no progress or has given up, if the cause has to do with commits. */
   get problem(): string | undefined {
-    return this.#problem ?? (this.#link?.isGreeting === true ? commitProblems.noWelcome : undefined);
+    const greetingEnd = this.#link?.greetingEnd;
+    return this.#problem ?? (greetingEnd && greetingProblems[greetingEnd]);
   }
 
   /** All uncommitted messages count as queued. */
@@ -287,9 +288,16 @@ export class CommitSessionEngine {
     this.#counts.bytesReceived += data.length;
   }
 
-  #onProgress({ association }: CommitLink, direction: ProgressDirection): void {
-    if (direction === 'in') this.#silenceWatchdog.heard();
-    else this.#silenceWatchdog.taken(association.unreadBytes > bulkBytes);
+  /** On a slow line, a large message or reply can take longer than the timeouts. */
+  #onProgress({ association, isReceivingCommit }: CommitLink, direction: ProgressDirection): void {
+    if (direction === 'in') {
+      this.#silenceWatchdog.heard();
+      if (isReceivingCommit) this.#commitWatchdog.heard();
+      return;
+    }
+    const isBulkLeft = association.unreadBytes > bulkBytes;
+    this.#silenceWatchdog.taken(isBulkLeft);
+    this.#commitWatchdog.taken(isBulkLeft);
   }
 
   #onCommitTimeout(): void {
