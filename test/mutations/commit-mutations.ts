@@ -47,8 +47,8 @@ export const commitMutations: readonly Mutation[] = [
     name: 'log-rewound-out-of-order',
     broken: 'waiting messages overtake the resent ones',
     file: log,
-    from: 'this.#unsent.prepend(this.#sent.takeAll());',
-    to: 'for (const message of this.#sent.takeAll()) this.#unsent.append(message);',
+    from: 'this.#unsent.prepend(',
+    to: '((resent) => resent.forEach((message) => this.#unsent.append(message)))(',
   },
   {
     name: 'no-end-of-messages',
@@ -74,16 +74,23 @@ export const commitMutations: readonly Mutation[] = [
   {
     name: 'withdrawal-without-leaving',
     broken: 'the client stays at a server that has a withdrawn request',
+    file: log,
+    from: 'Math.min(this.#countBeforeWithdrawn, position)',
+    to: 'Infinity',
+  },
+  {
+    name: 'withdrawn-request-in-batch',
+    broken: 'a batch that includes a withdrawn request is applied',
     file: engine,
-    from: "if (progress === 'sent')",
+    from: 'if (count > this.#log.countBeforeWithdrawn)',
     to: 'if (false)',
   },
   {
     name: 'withdrawn-request-sent',
     broken: 'a request that is withdrawn while it waits is sent anyway',
     file: log,
-    from: '    this.#unsent.remove(message);\n',
-    to: '',
+    from: 'this.#unsent.remove(message);',
+    to: 'void message;',
   },
   {
     name: 'log-without-message-limit',
