@@ -4,10 +4,7 @@ import type { RegistrarHuntOptions, RegistrarUserHost } from '../registrar-hunt/
 import type { ErrorCause, LabelSelector, MessageTransport, PoolHandle } from '@rserpool/wire';
 
 /** The host of a pool user. */
-export interface PoolUserHost extends RegistrarUserHost {
-  /** Connects to a registrar that is only asked for a pool, and does not become the home registrar. Default: `connectRegistrar`. */
-  readonly connectOtherRegistrar?: RegistrarUserHost['connectRegistrar'];
-}
+export type PoolUserHost = RegistrarUserHost;
 
 /** All times in milliseconds. */
 export interface PoolUserEngineOptions extends RegistrarHuntOptions {

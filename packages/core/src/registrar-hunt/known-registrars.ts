@@ -74,20 +74,27 @@ export class KnownRegistrars {
    * Handles the home registrar's list of all registrars. Listed registrars stay known until a newer list leaves them
    * out, because later there may be no registrar to ask. Those that are left out stay for a limited time.
    * @param home stays known by the addresses that reached it
+   * @returns the registrars of the previous list that this one leaves out
    */
-  listed(transports: readonly MessageTransport[], home: MessageTransport): void {
+  listed(transports: readonly MessageTransport[], home: MessageTransport): MessageTransport[] {
     const lastMs = this.#host.nowMs() + this.#listedLifeMs;
-    for (const known of this.#announced.values()) {
-      if (known.expiresAtMs !== Infinity) continue;
+    const previous = [...this.#announced].filter(([, { expiresAtMs }]) => expiresAtMs === Infinity);
+    for (const [, known] of previous) {
       known.expiresAtMs = lastMs;
       known.isUnlisted = true;
     }
-    for (const listed of transports) {
-      const transport = sameEndpoint(listed, home) ? { ...home, use: listed.use } : listed;
-      const key = transportKey(transport);
-      if (this.#announced.size < this.#maxAnnounced || this.#announced.has(key))
-        this.#announced.set(key, { transport, expiresAtMs: Infinity, isUnlisted: false });
-    }
+    for (const listed of transports)
+      this.keep(sameEndpoint(listed, home) ? { ...home, use: listed.use } : listed);
+    return previous.flatMap(([key, { transport }]) =>
+      this.#announced.get(key)?.isUnlisted === true ? transport : [],
+    );
+  }
+
+  /** Remembers a registrar until a list leaves it out. */
+  keep(transport: MessageTransport): void {
+    const key = transportKey(transport);
+    if (this.#announced.size < this.#maxAnnounced || this.#announced.has(key))
+      this.#announced.set(key, { transport, expiresAtMs: Infinity, isUnlisted: false });
   }
 
   /**

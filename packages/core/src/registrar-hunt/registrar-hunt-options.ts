@@ -6,6 +6,8 @@ import type { BackOffMs } from '../timer/back-off.ts';
 /** The host of an engine that talks to registrars. */
 export interface RegistrarUserHost extends NamingHost {
   readonly connectRegistrar: ChannelConnector<AsapMessage, AsapMessage>;
+  /** Connects to a registrar that does not become the home registrar. Default: `connectRegistrar`. */
+  readonly connectOtherRegistrar?: ChannelConnector<AsapMessage, AsapMessage>;
 }
 
 /** All times in milliseconds. */

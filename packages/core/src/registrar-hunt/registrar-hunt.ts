@@ -6,6 +6,7 @@ import { sameEndpoint, shareAddress } from '../port/addresses.ts';
 import { backOffMs, withJitterMs } from '../timer/back-off.ts';
 import { KnownRegistrars } from './known-registrars.ts';
 import { NearestRegistrar } from './nearest-registrar.ts';
+import { OmittedRegistrars } from './omitted-registrars.ts';
 import { registrarHuntDefaults, retryPausesMs, timeoutsMs } from './registrar-hunt-options.ts';
 import type {
   RegistrarHuntEvents,
@@ -37,6 +38,7 @@ export class RegistrarHunt {
   readonly #options: Required<RegistrarHuntOptions>;
   readonly #events: RegistrarHuntEvents;
   readonly #known: KnownRegistrars;
+  readonly #omitted: OmittedRegistrars;
   readonly #nearest: NearestRegistrar | undefined;
   /** Channels that are being opened, with the key of their transport. */
   readonly #attempts = new Map<RegistrarChannel, string>();
@@ -52,6 +54,8 @@ export class RegistrarHunt {
   #timer: Timer | undefined;
   /** Starts the next pass of a long round. */
   #passTimer: Timer | undefined;
+  /** Looks up the names when an omitted registrar is forgotten, because their last answer may still have its address. */
+  #lookupTimer: Timer | undefined;
   #passBeganAtMs = 0;
   /** A pass began while a name server was silent, so the names are looked up again as soon as that lookup ends. */
   #isLookupDue = false;
@@ -77,6 +81,7 @@ export class RegistrarHunt {
     this.#options = Object.assign({ scope: undefined }, registrarHuntDefaults, options); // V8 takes ten times as long for two spreads
     this.#events = events;
     this.#known = new KnownRegistrars(host, this.#options);
+    this.#omitted = new OmittedRegistrars(host, this.#known);
     if (!this.#options.nearestRegistrar) return;
     this.#nearest = new NearestRegistrar(host, {
       scope: this.#options.scope,
@@ -116,6 +121,8 @@ export class RegistrarHunt {
   stop(): void {
     this.#endHunt();
     this.#nearest?.stop();
+    this.#omitted.abortChecks();
+    this.#lookupTimer?.cancel();
     this.#phase = 'stopped';
     const home = this.#home;
     this.#home = undefined;
@@ -188,6 +195,7 @@ export class RegistrarHunt {
   #beginRound(looksUp = true): void {
     this.#endHunt();
     this.#nearest?.interrupt();
+    this.#omitted.abortChecks();
     this.#phase = 'round';
     const timeoutMs = backOffMs(timeoutsMs(this.#options.huntTimeoutMs, this.#options), this.#timedOutRounds);
     this.#timer = this.#host.setTimer(timeoutMs, () => this.#roundTimedOut());
@@ -340,13 +348,21 @@ export class RegistrarHunt {
       return;
     }
     if (message.type === 'server-announce') {
-      if (channel !== this.#home || this.#incomingHome !== undefined) return;
-      this.#host.log('debug', 'registrars listed', { registrars: message.transports });
-      this.#known.listed(message.transports, channel.remote);
-      this.#nearest?.onRegistrarsChanged();
+      if (channel === this.#home && this.#incomingHome === undefined) this.#onList(message, channel.remote);
       return;
     }
     if (channel === this.#home || this.#accepted.has(channel)) this.#events.onMessage(message, channel);
+  }
+
+  #onList({ transports, omitsDoubtful = false }: ServerAnnounce, home: MessageTransport): void {
+    this.#host.log('debug', 'registrars listed', { registrars: transports });
+    const omitted = this.#known.listed(transports, home);
+    this.#nearest?.onRegistrarsChanged();
+    if (omitted.length === 0) return;
+    this.#omitted.abortChecks();
+    if (omitsDoubtful) for (const transport of omitted) this.#omitted.check(transport);
+    this.#lookupTimer?.cancel();
+    this.#lookupTimer = this.#host.setTimer(this.#options.listedLifeMs, () => this.lookUpNames());
   }
 
   #onDown(channel: RegistrarChannel, reason: DownReason): void {

@@ -61,6 +61,7 @@ export async function startElementAgent(
     connectRegistrar: attempts.connector(
       channels.connector(network.connector(asapCodec, [endpoint], { role: 'registrar' })),
     ),
+    connectOtherRegistrar: channels.connector(network.connector(asapCodec, [], { role: 'registrar' })),
     lookUp: attempts.lookUp,
   });
   const engine = new PoolElementEngine(

@@ -27,6 +27,8 @@ import type { MessageTransport } from '../parameters/transport.ts';
  * an announcement, the bit marks such a list. Receivers ignore unknown flags (RFC 5354 section 4).
  */
 export const registrarsFlag = 0x80;
+/** The D bit, an extension: see {@link ServerAnnounce.omitsDoubtful}. */
+const doubtfulFlag = 0x40;
 
 /**
  * ASAP_SERVER_ANNOUNCE (RFC 5352 section 2.2.10). Registrars send it to everyone by multicast, and to clients that ask
@@ -42,6 +44,8 @@ export interface ServerAnnounce {
   readonly transports: readonly MessageTransport[];
   /** N bit: the transports are those of all registrars, for a client that asked for them. */
   readonly listsRegistrars?: boolean;
+  /** D bit, only with the N bit: the list leaves out a registrar that may have been killed, or may only be behind a firewall. */
+  readonly omitsDoubtful?: boolean;
   /** Extension: the name of the sender's operation scope. */
   readonly scope?: string;
 }
@@ -59,18 +63,20 @@ export function readServerAnnounce(reader: ParameterReader): ServerAnnounce {
     reader.leave();
   }
   const listsRegistrars = (reader.flags & registrarsFlag) !== 0;
+  const omitsDoubtful = listsRegistrars && (reader.flags & doubtfulFlag) !== 0;
   return {
     type: 'server-announce',
     registrarId,
     transports,
     ...(listsRegistrars && { listsRegistrars }),
+    ...(omitsDoubtful && { omitsDoubtful }),
     ...(scope !== null && { scope }),
   };
 }
 
 export function writeServerAnnounce(writer: ParameterWriter, message: ServerAnnounce): void {
-  const { registrarId, transports, listsRegistrars = false } = message;
-  if (listsRegistrars) writer.flags = registrarsFlag;
+  const { registrarId, transports, listsRegistrars = false, omitsDoubtful = false } = message;
+  if (listsRegistrars) writer.flags = registrarsFlag | (omitsDoubtful ? doubtfulFlag : 0);
   writer.u32(registrarId);
   for (const transport of transports) writeTransport(writer, transport);
   scopeParameter.write(writer, message.scope); // RSPLIB would take it for a transport if it came first

@@ -101,6 +101,13 @@ export function asapMessages(profile: Profile): Arbitraries {
         type: fc.constant('server-announce'),
         registrarId: u32(),
         transports: fc.array(messageTransport(), { maxLength: 3 }),
+        listsRegistrars: fc.constant(true),
+        omitsDoubtful: fc.constant(true),
+      }),
+      fc.record({
+        type: fc.constant('server-announce'),
+        registrarId: u32(),
+        transports: fc.array(messageTransport(), { maxLength: 3 }),
         scope: plainName,
       }),
     ),

@@ -1,7 +1,8 @@
 import type { MessageTransport } from '@rserpool/wire';
 import { withoutLoopback } from '../../access/loopback.ts';
-import { reachableTransport } from '../../port/addresses.ts';
+import { reachableTransport, transportKey } from '../../port/addresses.ts';
 import { Alarm } from '../alarm.ts';
+import type { Absence, Peer } from '../enrp/peer.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import { firstOf } from '../sliced-work.ts';
 import type { AsapLink } from './asap-link.ts';
@@ -14,14 +15,24 @@ const maxListedTransports = 32;
 const listDelayMs = 500;
 const listsPerSlice = 200;
 
+interface DroppedPeer {
+  readonly peer: Peer;
+  readonly absence: Absence;
+  readonly atMs: number;
+}
+
 /**
  * Tells clients where all registrars are, so that they still find one after all their configured registrars have moved.
  * The RFCs offer this only by multicast. Here each client that asked for it gets an ASAP_SERVER_ANNOUNCE whenever there
- * is a new registrar.
+ * is a new registrar, or one has stopped: its address may soon belong to another installation. A peer that only falls
+ * silent causes no list, because clients need it during a partition.
  */
 export class RegistrarList {
   readonly #core: RegistrarCore;
-  readonly #readers = new Set<AsapLink>();
+  /** The clients that want lists, and since when. */
+  readonly #readers = new Map<AsapLink, number>();
+  /** The peers that were dropped since a registrar was last added. */
+  #dropped: DroppedPeer[] = [];
   readonly #due = new Set<AsapLink>();
   readonly #alarm: Alarm;
 
@@ -30,17 +41,31 @@ export class RegistrarList {
     this.#alarm = new Alarm(core.host);
   }
 
-  /** The client wants the list now and whenever it grows. */
+  /** The client wants the list now and whenever it changes. */
   add(link: AsapLink): void {
     if (this.#readers.has(link)) return;
-    this.#readers.add(link);
-    this.#send(link);
+    this.#readers.set(link, this.#core.host.nowMs());
+    const haveAllStopped =
+      this.#dropped.length > 0 &&
+      this.#dropped.every(({ absence }) => absence === 'stopped') &&
+      this.#peers().every(isActive);
+    this.#send(link, this.#peers().filter(isActive), haveAllStopped ? 'stopped' : undefined);
   }
 
   /** A registrar is new, or has a new address. */
   registrarAdded(): void {
-    for (const link of this.#readers) this.#due.add(link);
-    if (!this.#alarm.isSet) this.#alarm.set(listDelayMs, () => this.#sendDue());
+    this.#dropped = [];
+    this.#updateSoon();
+  }
+
+  /** The peer has left the peer list. */
+  peerDropped(peer: Peer): void {
+    const inUse = this.#peers().flatMap(({ asapTransports }) => asapTransports.map(transportKey));
+    // It was never listed, or its successor has the same addresses.
+    if (peer.asapTransports.every((transport) => inUse.includes(transportKey(transport)))) return;
+    const { absence } = peer;
+    this.#dropped.push({ peer, absence, atMs: this.#core.host.nowMs() });
+    if (absence !== 'silent') this.#updateSoon();
   }
 
   /** The client is gone, or is to get a new list when it asks again. */
@@ -53,16 +78,38 @@ export class RegistrarList {
     this.#alarm.cancel();
   }
 
+  #peers(): Peer[] {
+    return [...this.#core.enrp.peers.all()];
+  }
+
+  #updateSoon(): void {
+    for (const link of this.#readers.keys()) this.#due.add(link);
+    if (!this.#alarm.isSet) this.#alarm.set(listDelayMs, () => this.#sendDue());
+  }
+
   #sendDue(): void {
     for (const link of firstOf(this.#due, listsPerSlice)) {
       this.#due.delete(link);
-      this.#send(link);
+      this.#sendUpdate(link);
     }
     if (this.#due.size > 0) this.#alarm.set(0, () => this.#sendDue());
   }
 
-  /** Lists only transports with the protocol that the client uses here: it may not support the other one. */
-  #send(link: AsapLink): void {
+  /** A list that removes a registrar keeps the silent ones that the client may know. */
+  #sendUpdate(link: AsapLink): void {
+    const sinceMs = this.#readers.get(link) ?? 0;
+    const dropped = (wanted: Absence): Peer[] =>
+      this.#dropped.flatMap(({ peer, absence, atMs }) => (absence === wanted && atMs >= sinceMs ? peer : []));
+    const removal = (['doubtful', 'stopped'] as const).find((absence) => dropped(absence).length > 0);
+    if (removal === undefined) this.#send(link, this.#peers().filter(isActive));
+    else this.#send(link, [...this.#peers(), ...dropped('silent')], removal);
+  }
+
+  /**
+   * Lists only transports with the protocol that the client uses here: it may not support the other one.
+   * @param removal why a registrar is left out. Without it, a registrar that is alone sends nothing, since it may be cut off.
+   */
+  #send(link: AsapLink, peers: readonly Peer[], removal?: 'stopped' | 'doubtful'): void {
     const core = this.#core;
     const { host, id, settings } = core;
     const { local, remote } = link.channel;
@@ -78,15 +125,23 @@ export class RegistrarList {
         ? []
         : spoken.flatMap((transport) => withoutLoopback(transport) ?? []);
     };
-    const others = [...core.enrp.peers.all()].flatMap((peer) =>
-      peer.state === 'active' ? usable(peer.asapTransports, machineOfPeer(core, peer)) : [],
-    );
-    if (others.length === 0) return;
+    const others = peers.flatMap((peer) => usable(peer.asapTransports, machineOfPeer(core, peer)));
+    if (others.length === 0 && removal === undefined) return;
     const own = usable(
       settings.asapTransports.map((transport) => reachableTransport(transport, local, host)),
       'here',
     );
     const transports = [...own, ...others].slice(0, maxListedTransports);
-    link.send({ type: 'server-announce', registrarId: id, transports, listsRegistrars: true });
+    link.send({
+      type: 'server-announce',
+      registrarId: id,
+      transports,
+      listsRegistrars: true,
+      ...(removal === 'doubtful' && { omitsDoubtful: true }),
+    });
   }
+}
+
+function isActive({ state }: Peer): boolean {
+  return state === 'active';
 }

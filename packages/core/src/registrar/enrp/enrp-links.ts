@@ -115,13 +115,13 @@ export class EnrpLinks {
         if (this.#links.has(link()) && this.#core.phase !== 'stopped')
           this.#core.enrp.service.receive(link(), message);
       },
-      onDown: () => {
+      onDown: (reason) => {
         link().denial ??= link().channel.denial ?? link().channel.tlsFailure; // a peer without TLS counts too
         link().isRefused = link().denial !== undefined || (link().isUp && !link().isBound);
         link().isUp = false;
         if (!this.#links.delete(link())) return;
         this.#places.giveBack(link().address);
-        this.#core.enrp.linkDown(link());
+        this.#core.enrp.linkDown(link(), reason);
       },
     };
   }

@@ -1,3 +1,4 @@
+import type { DownReason } from '../../port/channel.ts';
 import { Alarm } from '../alarm.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import { Audit } from './audit.ts';
@@ -101,10 +102,11 @@ export class EnrpSide {
     this.links.closeAll();
   }
 
-  linkDown(link: EnrpLink): void {
+  linkDown(link: EnrpLink, reason: DownReason): void {
     if (this.#core.phase === 'stopped') return;
     const peer = link.peerId === undefined ? undefined : this.peers.get(link.peerId);
     if (peer !== undefined) this.audit.requireResynchronisation(peer);
+    peer?.linkEnded(link, reason);
     this.tables.linkDown(link);
     this.audit.linkDown(link);
     this.peers.unlink(link);
@@ -146,6 +148,7 @@ export class EnrpSide {
     this.takeovers.peerGone(peer);
     this.introductions.peerDropped(peer.transport);
     this.isolation.peerDropped(peer);
+    this.#core.asap.registrarList.peerDropped(peer);
   }
 
   /**

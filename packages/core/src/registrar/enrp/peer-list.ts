@@ -46,7 +46,7 @@ export class PeerList {
 
   /** A message from the peer has arrived, on an association or by multicast. */
   heardFrom(peer: Peer): void {
-    peer.lastHeardMs = this.#core.host.nowMs();
+    peer.heard();
     if (peer.state === 'active') return;
     peer.state = 'active';
     this.#core.enrp.peerRevived(peer);

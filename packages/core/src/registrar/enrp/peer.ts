@@ -1,4 +1,5 @@
 import type { MessageTransport } from '@rserpool/wire';
+import type { DownReason } from '../../port/channel.ts';
 import { Alarm } from '../alarm.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import type { EnrpLink } from './enrp-links.ts';
@@ -10,6 +11,15 @@ import type { EnrpLink } from './enrp-links.ts';
  * - `inactive`: another registrar is taking it over (RFC 5353 section 3.5.1), so it is not monitored.
  */
 export type PeerState = 'active' | 'suspect' | 'target' | 'inactive';
+
+/**
+ * Why a peer is no longer heard:
+ *
+ * - `stopped`: it has shut down;
+ * - `doubtful`: it was probably killed, but a firewall can give the same signs;
+ * - `silent`: its host is down or cut off.
+ */
+export type Absence = 'stopped' | 'doubtful' | 'silent';
 
 /** An entry of the peer list (RFC 5353 section 3.4). */
 export class Peer {
@@ -34,12 +44,33 @@ export class Peer {
   /** The delay to the peer that its elements' distances were last calculated with; undefined until it is measured. */
   delayMs: number | undefined;
   readonly #core: RegistrarCore;
+  /** How associations with the peer have ended since it was last heard. */
+  readonly #endings = new Set<DownReason | 'refused'>();
 
   constructor(core: RegistrarCore, id: number) {
     this.#core = core;
     this.id = id;
     this.lastHeardMs = core.host.nowMs();
     this.alarm = new Alarm(core.host);
+  }
+
+  heard(): void {
+    this.lastHeardMs = this.#core.host.nowMs();
+    if (this.#endings.size > 0) this.#endings.clear();
+  }
+
+  linkEnded({ channel, denial, isBound }: EnrpLink, reason: DownReason): void {
+    if (channel.wasRefused === true) this.#endings.add('refused');
+    else if (isBound && denial === undefined) this.#endings.add(reason);
+  }
+
+  get absence(): Absence {
+    const isRefused =
+      this.#endings.has('refused') || this.links.some(({ channel }) => channel.wasRefused === true);
+    // A registrar that stops does not wait for SCTP's shutdown, so its associations are aborted.
+    const wasAborted = this.#endings.has('aborted');
+    if (this.#endings.has('closed') || (wasAborted && isRefused)) return 'stopped';
+    return wasAborted || isRefused ? 'doubtful' : 'silent';
   }
 
   /**
