@@ -100,3 +100,34 @@ test('registrars behind port forwarding tell each other how they are reached', a
   await until(() => told() !== undefined);
   expect(`127.0.0.1:${told()}`).toBe(forwarded.address);
 });
+
+test('advertised addresses without ports get the bound ones', async () => {
+  const registrar = await startRegistrar({ transport: 'tcp' });
+  const asapListen = await freeAddress();
+  const advertise = { users: '127.0.0.1', registrars: '127.0.0.1' };
+  await startElement([registrar], { transport: 'tcp', asapListen, advertise, serve: echo('x') });
+  expect(await ask(await newUser([registrar]).openSession('TestPool'), 'a')).toBe('x:a');
+  expect(`127.0.0.1:${registrar.state.pools[0]?.elements[0]?.asapTransport?.port}`).toBe(asapListen);
+});
+
+test('an advertised address of another protocol needs a port', async () => {
+  const transport = 'sctp-udp';
+  const registrar = await startRegistrar({ transport });
+  await expect(
+    startElement([registrar], { transport, advertise: { users: 'tcp://127.0.0.1' }, serve: echo('x') }),
+  ).rejects.toThrow("advertise.users: expected a port, or the protocol of 'listen'");
+});
+
+test('an SCTP endpoint accepts its own port and the advertised one, at one UDP port', async () => {
+  const transport = 'sctp-udp';
+  const [port, outerPort] = await freePorts(2);
+  const outer = `127.0.0.1:${outerPort}`;
+  const registrar = await startRegistrar({
+    transport,
+    asap: `127.0.0.1:${port}`,
+    advertise: { asap: outer },
+  });
+  await startElement([registrar], { transport, serve: echo('x') });
+  const user = newUser([], { transport, registrars: [`${outer}?udp=${port}`] });
+  expect(await ask(await user.openSession('TestPool'), 'a')).toBe('x:a');
+});

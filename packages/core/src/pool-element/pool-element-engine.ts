@@ -83,6 +83,7 @@ export class PoolElementEngine {
       onHome: (channel) => this.#onHome(channel),
       onLost: () => this.#onHomeLost(),
       onMessage: (message, channel) => this.#onMessage(message, channel),
+      prefers: (registrar) => this.#registration.hasIpVersionOf(registrar),
       testPool: () =>
         this.#phase() === 'registered' && !this.#registration.isOutOfService ? this.#poolHandle : undefined,
     });

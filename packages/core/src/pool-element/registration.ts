@@ -2,6 +2,7 @@ import type {
   DeregistrationResponse,
   ElementDescription,
   ErrorCause,
+  MessageTransport,
   Policy,
   PoolElementParameter,
   RegistrationResponse,
@@ -11,7 +12,7 @@ import { denialIn } from '../access/denial.ts';
 import { policyFailureIn } from '../policies/failure-cause.ts';
 import { isInService, isUnfit } from '../handlespace/pool.ts';
 import type { Timer } from '../port/host.ts';
-import { addressesOf, reachableTransport, transportKey } from '../port/addresses.ts';
+import { addressesOf, reachableTransport, sharesIpVersion, transportKey } from '../port/addresses.ts';
 import { retryPausesMs, timeoutsMs } from '../registrar-hunt/registrar-hunt-options.ts';
 import { backOffMs } from '../timer/back-off.ts';
 import { randomElementId } from './element-context.ts';
@@ -108,6 +109,11 @@ export class Registration {
   /** The transport in the last request. */
   get userTransport(): Transport {
     return this.#userTransport;
+  }
+
+  /** A registrar accepts only addresses that the association comes from, so it has to be reached with their IP version. */
+  hasIpVersionOf(registrar: MessageTransport): boolean {
+    return sharesIpVersion(this.#listenTransport, registrar.addresses);
   }
 
   stop(): void {
@@ -306,8 +312,17 @@ export class Registration {
     });
   }
 
+  /** Whether a rejection may be due to the IP version of the association, and the other version is still worth trying. */
+  #shouldTryOtherIpVersion(causes: readonly ErrorCause[]): boolean {
+    const { hunt, settings } = this.#context;
+    if (this.#failedAttempts >= settings.maxRegistrationAttempts) return false;
+    if (!causes.some(({ code }) => code === CauseCode.invalidValues)) return false;
+    if (hunt.home === undefined || this.hasIpVersionOf(hunt.home.remote)) return false;
+    return hunt.isLookingUp || [...hunt.others().values()].some((other) => this.hasIpVersionOf(other));
+  }
+
   #onRejected(causes: readonly ErrorCause[]): void {
-    const remedy = rejectionRemedy(causes);
+    const remedy = this.#shouldTryOtherIpVersion(causes) ? 'other-registrar' : rejectionRemedy(causes);
     const wasAccepted = this.#grantedTransport !== undefined;
     const isFixedIdTaken = remedy === 'other-element-id' && this.#context.settings.elementId !== undefined;
     // An element that was registered under this identifier conflicts with itself: a registrar still has an association

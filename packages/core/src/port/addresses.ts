@@ -57,6 +57,13 @@ export function addressesOf(transport: Transport): readonly IpAddress[] {
   return transport.protocol === 'opaque' ? [] : transport.addresses;
 }
 
+/** Whether an endpoint has an address of the IP version of one of these addresses. `::` accepts IPv4 too. */
+export function sharesIpVersion(endpoint: Transport, addresses: readonly IpAddress[]): boolean {
+  return addressesOf(endpoint).some(
+    (own) => own === '::' || addresses.some((other) => own.includes(':') === other.includes(':')),
+  );
+}
+
 /** Whether two lists of addresses have an address in common. */
 export function shareAddress(one: readonly IpAddress[], other: readonly IpAddress[]): boolean {
   return one.some((address) => other.includes(address));

@@ -168,6 +168,11 @@ export interface Endpoint {
   readonly local: MessageTransport;
   /** Opens an association from this endpoint. With one-to-many protocols (SCTP) it uses the endpoint's own port. */
   connect(remote: MessageTransport, handler: AssociationHandler): Association;
+  /**
+   * Also accepts associations to a port that NAT forwards to this endpoint. Only SCTP in UDP needs this: NAT rewrites the UDP port,
+   * but not the SCTP port inside.
+   */
+  acceptForwarded?(port: number): void;
   /** Stops accepting, and aborts every association that the endpoint accepted or opened: in SCTP they share its socket. */
   close(): void;
 }

@@ -1,4 +1,4 @@
-import type { AsapMessage, PoolHandle } from '@rserpool/wire';
+import type { AsapMessage, MessageTransport, PoolHandle } from '@rserpool/wire';
 import type { NamingHost, Place } from '../names/looked-up-name.ts';
 import type { Channel, ChannelConnector } from '../port/channel.ts';
 import type { BackOffMs } from '../timer/back-off.ts';
@@ -84,6 +84,8 @@ export interface RegistrarHuntEvents {
   onLost(): void;
   /** A message from the home registrar, or from another registrar on a channel that it opened. */
   onMessage(message: AsapMessage, channel: Channel<AsapMessage>): void;
+  /** Whether a registrar is tried before the others. Default: all are equal. */
+  prefers?(registrar: MessageTransport): boolean;
   /** For `nearestRegistrar`: a pool that a working registrar must know. Undefined while the home registrar should not change. */
   testPool?(): PoolHandle | undefined;
 }

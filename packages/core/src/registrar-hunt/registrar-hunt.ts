@@ -4,6 +4,7 @@ import type { Channel, ChannelHandler, DownReason } from '../port/channel.ts';
 import type { Timer } from '../port/host.ts';
 import { sameEndpoint, shareAddress } from '../port/addresses.ts';
 import { backOffMs, withJitterMs } from '../timer/back-off.ts';
+import { HeadStart } from './head-start.ts';
 import { KnownRegistrars } from './known-registrars.ts';
 import { NearestRegistrar } from './nearest-registrar.ts';
 import { OmittedRegistrars } from './omitted-registrars.ts';
@@ -39,6 +40,7 @@ export class RegistrarHunt {
   readonly #events: RegistrarHuntEvents;
   readonly #known: KnownRegistrars;
   readonly #omitted: OmittedRegistrars;
+  readonly #headStart: HeadStart;
   readonly #nearest: NearestRegistrar | undefined;
   /** Channels that are being opened, with the key of their transport. */
   readonly #attempts = new Map<RegistrarChannel, string>();
@@ -82,6 +84,10 @@ export class RegistrarHunt {
     this.#events = events;
     this.#known = new KnownRegistrars(host, this.#options);
     this.#omitted = new OmittedRegistrars(host, this.#known);
+    // After a timeout all are equal, or silent preferred registrars could fill every round.
+    const prefers = (registrar: MessageTransport): boolean =>
+      this.#timedOutRounds > 0 || events.prefers?.(registrar) !== false;
+    this.#headStart = new HeadStart(host, prefers, () => this.#fillAttempts());
     if (!this.#options.nearestRegistrar) return;
     this.#nearest = new NearestRegistrar(host, {
       scope: this.#options.scope,
@@ -97,6 +103,11 @@ export class RegistrarHunt {
 
   get home(): RegistrarChannel | undefined {
     return this.#home;
+  }
+
+  /** Whether a name may still lead to further registrars. */
+  get isLookingUp(): boolean {
+    return this.#known.isLookingUp;
   }
 
   /** The known registrars besides the home registrar, by key. There are none without a home, since the hunt then tries them all. */
@@ -241,7 +252,7 @@ export class RegistrarHunt {
 
   /** SH1 and SH4. */
   #fillAttempts(): void {
-    for (const [key, transport] of this.#candidates()) {
+    for (const [key, transport] of this.#headStart.admit(this.#candidates())) {
       if (this.#attempts.size >= maxHuntAttempts) return;
       if (this.#triedThisPass.has(key)) continue;
       this.#triedThisPass.add(key);
@@ -250,7 +261,7 @@ export class RegistrarHunt {
     }
     // Waits for a slow lookup only if there is nothing else to try.
     const isWaitingForNames = this.#triedThisPass.size === 0 && this.#known.isLookingUp;
-    if (this.#attempts.size === 0 && !isWaitingForNames) this.#roundFailed();
+    if (this.#attempts.size === 0 && !isWaitingForNames && !this.#headStart.isRunning) this.#roundFailed();
   }
 
   /** Registrars to try, those that have waited longest first; never the home registrar, or one that is being tried. */
@@ -420,6 +431,7 @@ export class RegistrarHunt {
   #endHunt(): void {
     this.#timer?.cancel();
     this.#passTimer?.cancel();
+    this.#headStart.reset();
     this.#abortAttempts();
     this.#phase = 'settled';
   }

@@ -1,5 +1,6 @@
 import { isLoopback, isWildcard } from '@rserpool/core';
 import type { Place } from '@rserpool/core';
+import { addressesFor } from '@rserpool/transport';
 import type { IpAddress, MessageTransport, Transport } from '@rserpool/wire';
 import { poolRulesOf } from '../compatibility/pool-rules.ts';
 import type { SwitchOptions } from '../compatibility/switch.ts';
@@ -10,6 +11,7 @@ import type { Network } from '../network/network.ts';
 import type { Given } from '../options/check-options.ts';
 import { fixedPort } from '../options/environment.ts';
 import type { PoolElementOptions } from './pool-element-options.ts';
+import { sourceAddressTo } from './port-probe.ts';
 
 /** An endpoint of this machine that has not answered after this time counts as closed. */
 const localAnswerMs = 1_000;
@@ -23,7 +25,17 @@ export async function listenAddressFor(registrars: readonly Place[]): Promise<Ip
   const elsewhere = addresses.find((address) => !isLoopback(address));
   const isIpv6 = (elsewhere ?? addresses[0])?.includes(':') === true;
   if (addresses.length > 0 && elsewhere === undefined) return isIpv6 ? '::1' : '127.0.0.1';
-  return isIpv6 ? '::' : '0.0.0.0';
+  return isIpv6 || (await needsIpv6(addresses)) ? '::' : '0.0.0.0';
+}
+
+/** Whether this host reaches the registrars at these addresses only over IPv6. For an unknown name, the host's own addresses decide. */
+async function needsIpv6(registrars: readonly IpAddress[]): Promise<boolean> {
+  if (!registrars.some((address) => isWildcard(address) || address.includes(':'))) return false;
+  const found = registrars.map(async (address) =>
+    isWildcard(address) ? addressesFor('::') : ((await sourceAddressTo(address)) ?? []),
+  );
+  const sources = (await Promise.all(found)).flat().filter((address) => !isLoopback(address));
+  return sources.length > 0 && sources.every((address) => address.includes(':'));
 }
 
 /**
@@ -105,7 +117,9 @@ export async function asapAddresses(
   const needed = await listenAddressFor(registrars);
   if (!isWildcard(needed) || !addresses.some((address) => isLoopback(address) || isWildcard(address)))
     return addresses;
-  return registrars.some((place) => typeof place === 'string') ? ['0.0.0.0', '::'] : [needed];
+  if (registrars.every((place) => typeof place !== 'string')) return [needed];
+  // TCP listens only at the first address.
+  return needed === '::' || addresses.includes('::') ? ['::'] : ['0.0.0.0', '::'];
 }
 
 /** Where a server listens for clients. @internal */

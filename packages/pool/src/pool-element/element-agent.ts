@@ -2,6 +2,7 @@ import { PoolElementEngine, asapCodec } from '@rserpool/core';
 import type { PoolElementEvent, PoolElementEngineOptions, PoolElementState, Timer } from '@rserpool/core';
 import type { AnnounceGroup } from '@rserpool/transport';
 import type { AsapMessage, ElementDescription, MessageTransport, Policy, Transport } from '@rserpool/wire';
+import { advertiseAt } from '../network/advertised-address.ts';
 import { openAsapGroup } from '../network/announcements.ts';
 import type { AnnounceOptions } from '../network/announcements.ts';
 import { LateAcceptor, OpenChannels } from '../network/open-channels.ts';
@@ -64,23 +65,22 @@ export async function startElementAgent(
     connectOtherRegistrar: channels.connector(network.connector(asapCodec, [], { role: 'registrar' })),
     lookUp: attempts.lookUp,
   });
-  const engine = new PoolElementEngine(
-    host,
-    { asapTransport: boundAt(endpoint, options.asap), ...options.engine },
-    (event) => {
-      if (event.type !== 'stopped') {
-        observe(event, engine.state);
-        return;
-      }
-      group?.close();
-      channels.whenNone(() => {
-        isOver = true;
-        limit?.cancel();
-        endpoint.close();
-        observe(event, engine.state);
-      });
-    },
-  );
+  const advertised = options.engine.asapTransport;
+  const asapTransport =
+    advertised === undefined ? boundAt(endpoint, options.asap) : advertiseAt(advertised, [endpoint]);
+  const engine = new PoolElementEngine(host, { ...options.engine, asapTransport }, (event) => {
+    if (event.type !== 'stopped') {
+      observe(event, engine.state);
+      return;
+    }
+    group?.close();
+    channels.whenNone(() => {
+      isOver = true;
+      limit?.cancel();
+      endpoint.close();
+      observe(event, engine.state);
+    });
+  });
   acceptor.serve(channels.acceptor(engine.acceptAsap));
   if (options.announce !== undefined) {
     group = await openAsapGroup(options.announce, network, (announce, source) =>

@@ -1,6 +1,8 @@
 import { isLoopback } from '@rserpool/core';
 import type { Association, AssociationHandler, Endpoint, Place } from '@rserpool/core';
 import { poolHandle } from '@rserpool/wire';
+import { wrongAddress } from '../network/address.ts';
+import { advertiseAt } from '../network/advertised-address.ts';
 import { boundAt } from '../network/network.ts';
 import type { Network } from '../network/network.ts';
 import type { Given } from '../options/check-options.ts';
@@ -36,7 +38,9 @@ export async function listenForClients(
   const reachedAt =
     advertise?.users === undefined
       ? local
-      : await network.resolve(advertise.users, 'advertise.users', 'any port', local);
+      : advertiseAt(await network.resolve(advertise.users, 'advertise.users', 'any port', local), [endpoint]);
+  if (advertise?.users !== undefined && reachedAt.port === 0)
+    throw wrongAddress('advertise.users', "a port, or the protocol of 'listen'", advertise.users);
   return {
     userTransport: { ...reachedAt, use: 'data-control' },
     asapAddresses: await asapAddresses(local, registrars),

@@ -6,6 +6,7 @@ import {
   isLoopback,
   policyFailureIn,
   shareAddress,
+  sharesIpVersion,
 } from '@rserpool/core';
 import type { PoolElementState } from '@rserpool/core';
 import { CauseCode, causeName, decodeTransports, poolHandle, printable, textFromBytes } from '@rserpool/wire';
@@ -167,12 +168,11 @@ function aboutAddresses(
   const own = homeReachedFrom.addresses;
   const seen = source === undefined ? own : addressesOf(source);
   const isTranslated = !shareAddress(seen, own) || shareAddress(own, registered);
-  const everywhere = own[0]?.includes(':') === true ? '[::]' : '0.0.0.0';
   const from = isTranslated && source === undefined ? 'another address' : seen.join(', ');
   const remedy = !hasSessions(userTransport)
     ? `name one of these in the option 'service', or no host`
     : !isTranslated
-      ? `leave out the option 'listen', or set it to '${everywhere}:0'`
+      ? listenRemedy(userTransport, own)
       : source !== undefined && seen.every(isLoopback)
         ? 'let the connection bypass the proxy or sidecar'
         : `if addresses are translated between the two, set 'advertise.users' to where clients reach this server`;
@@ -185,4 +185,13 @@ function aboutAddresses(
     `the server wants clients to connect to ${registered.join(', ')}, but reaches the registrar at ` +
     `${addressText(home)} from ${from}, and a registrar takes only addresses that it sees; ${remedy}${otherwise}`
   );
+}
+
+/** What to do about a server that does not listen at the addresses from which it reaches its registrar. */
+function listenRemedy(userTransport: Transport, own: readonly string[]): string {
+  const [everywhere, used, other] =
+    own[0]?.includes(':') === true ? ['[::]', 'IPv6', 'IPv4'] : ['0.0.0.0', 'IPv4', 'IPv6'];
+  return sharesIpVersion(userTransport, own)
+    ? `leave out the option 'listen', or set it to '${everywhere}:0'`
+    : `the server has an ${other} address, but the registrar answered only over ${used}: make the registrar reachable over ${other}, or set the option 'listen' to '${everywhere}:0'`;
 }

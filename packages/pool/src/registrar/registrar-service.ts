@@ -2,6 +2,7 @@ import { TransportError } from '@rserpool/core';
 import type { Endpoint, MessageCodec } from '@rserpool/core';
 import type { MessageTransport } from '@rserpool/wire';
 import { WellKnownPort } from '../network/address.ts';
+import { advertiseAt } from '../network/advertised-address.ts';
 import { LateAcceptor } from '../network/open-channels.ts';
 import { boundAt } from '../network/network.ts';
 import type { Network } from '../network/network.ts';
@@ -60,8 +61,12 @@ export async function openService<M>(
       transports:
         told === undefined
           ? await mapInOrder(services, (service) => service.transport)
-          : await mapInOrder(told, (text) =>
-              network.resolve(text, `advertise.${name}`, 'any port', transport),
+          : await mapInOrder(told, async (text, index) =>
+              advertiseAt(
+                await network.resolve(text, `advertise.${name}`, 'any port', transport),
+                open,
+                index,
+              ),
             ),
     };
   } catch (thrown) {
@@ -86,9 +91,9 @@ function several(texts: AddressTexts = []): Several<string> | undefined {
 
 async function mapInOrder<T, R>(
   [first, ...others]: Several<T>,
-  act: (item: T) => R | Promise<R>,
+  act: (item: T, index: number) => R | Promise<R>,
 ): Promise<Several<R>> {
-  const results: [R, ...R[]] = [await act(first)];
-  for (const item of others) results.push(await act(item));
+  const results: [R, ...R[]] = [await act(first, 0)];
+  for (const item of others) results.push(await act(item, results.length));
   return results;
 }

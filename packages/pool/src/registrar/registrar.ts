@@ -88,7 +88,10 @@ export interface RegistrarOptions
    * port. Default: 127.0.0.1:9901, or port 9902 with TLS.
    */
   readonly enrp?: AddressTexts | undefined;
-  /** Behind port forwarding: the addresses to tell others in place of `asap` and `enrp`. Default: none. */
+  /**
+   * Behind port forwarding: the addresses to tell others in place of `asap` and `enrp`. An address without a port gets the port at which
+   * the registrar listens. Default: none.
+   */
   readonly advertise?: ServiceAddresses | undefined;
   /**
    * The `enrp` addresses of other registrars, with which this registrar shares all pools. Host names are looked up again before each

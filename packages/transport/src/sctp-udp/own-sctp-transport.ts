@@ -80,12 +80,31 @@ export class OwnSctpTransport implements TransportPort {
     if (protocol !== 'sctp')
       throw new TransportError('unsupported', `listen: expected protocol sctp, got ${protocol}`);
     const bound = this.#bindServer(addresses, port, accept);
+    const forwarded: BoundEndpoint[] = [];
     return {
       local: sctpTransportOf(bound.endpoint.port, reachableAddresses(bound.endpoint.localAddresses)),
       connect: (remote, handler) =>
         this.#tryToOpen(remote, handler, () => this.#open(bound, remote, handler, () => undefined)),
-      close: bound.release,
+      acceptForwarded: (outerPort) => void forwarded.push(...this.#bindForwarded(bound, outerPort, accept)),
+      close: () => {
+        for (const { release } of [...forwarded, bound]) release();
+      },
     };
+  }
+
+  /** Adds an SCTP port to an endpoint's UDP port. @returns nothing if the link already has that port, or no UDP port */
+  #bindForwarded(
+    { link }: BoundEndpoint,
+    port: number,
+    accept: (association: Association) => AssociationHandler,
+  ): BoundEndpoint[] {
+    if (this.#links.isEncapsulated !== true) return [];
+    try {
+      return [this.#bind({ link, port, giveBack: () => undefined }, this.#serverExtensions, accept)];
+    } catch (error) {
+      if (error instanceof SctpError && error.code === 'address-in-use') return [];
+      throw error;
+    }
   }
 
   #bindServer(
@@ -127,7 +146,7 @@ export class OwnSctpTransport implements TransportPort {
         link.detach(port);
         giveBack();
       };
-      return { endpoint, release };
+      return { endpoint, link, release };
     } catch (error) {
       giveBack();
       throw error;
@@ -188,6 +207,7 @@ export class OwnSctpTransport implements TransportPort {
 /** An SCTP endpoint on a link. */
 interface BoundEndpoint {
   readonly endpoint: SctpEndpoint;
+  readonly link: TakenPort['link'];
   /** Aborts all associations, and releases the port. */
   readonly release: () => void;
 }

@@ -12,6 +12,8 @@ export interface TakenPort {
 
 /** Provides links for the endpoints of a transport. */
 export interface SctpLinks {
+  /** Whether packets travel in UDP. A link then gets only its own process's packets, whatever their SCTP port. */
+  readonly isEncapsulated?: boolean;
   /** Returns a port for an association without an endpoint. @throws SctpError */
   forClient(): TakenPort;
   /** Returns a port for an endpoint at these addresses. Port 0 chooses a free one. @throws SctpError */

@@ -32,6 +32,7 @@ export interface UdpLinksOptions extends CompatibilityOptions {
 
 /** All clients share a link. Endpoints have their own links, or share one if they have the same fixed UDP port and the same addresses. */
 export class UdpLinks implements SctpLinks {
+  readonly isEncapsulated = true;
   readonly #host: SctpHost;
   readonly #udpPort: UdpPortConvention;
   readonly #linkOptions: UdpLinkOptions;
