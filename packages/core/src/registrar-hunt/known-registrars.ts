@@ -78,7 +78,11 @@ export class KnownRegistrars {
    */
   listed(transports: readonly MessageTransport[], home: MessageTransport): MessageTransport[] {
     const lastMs = this.#host.nowMs() + this.#listedLifeMs;
-    const previous = [...this.#announced].filter(([, { expiresAtMs }]) => expiresAtMs === Infinity);
+    // Behind NAT, the home registrar may list itself only by its private address.
+    const homeKey = transportKey(home);
+    const previous = [...this.#announced].filter(
+      ([key, { expiresAtMs }]) => expiresAtMs === Infinity && key !== homeKey,
+    );
     for (const [, known] of previous) {
       known.expiresAtMs = lastMs;
       known.isUnlisted = true;

@@ -7,7 +7,7 @@ import { backOffMs, withJitterMs } from '../timer/back-off.ts';
 import { HeadStart } from './head-start.ts';
 import { KnownRegistrars } from './known-registrars.ts';
 import { NearestRegistrar } from './nearest-registrar.ts';
-import { OmittedRegistrars } from './omitted-registrars.ts';
+import { DoubtfulRegistrars } from './doubtful-registrars.ts';
 import { registrarHuntDefaults, retryPausesMs, timeoutsMs } from './registrar-hunt-options.ts';
 import type {
   RegistrarHuntEvents,
@@ -39,7 +39,7 @@ export class RegistrarHunt {
   readonly #options: Required<RegistrarHuntOptions>;
   readonly #events: RegistrarHuntEvents;
   readonly #known: KnownRegistrars;
-  readonly #omitted: OmittedRegistrars;
+  readonly #doubtful: DoubtfulRegistrars;
   readonly #headStart: HeadStart;
   readonly #nearest: NearestRegistrar | undefined;
   /** Channels that are being opened, with the key of their transport. */
@@ -83,7 +83,7 @@ export class RegistrarHunt {
     this.#options = Object.assign({ scope: undefined }, registrarHuntDefaults, options); // V8 takes ten times as long for two spreads
     this.#events = events;
     this.#known = new KnownRegistrars(host, this.#options);
-    this.#omitted = new OmittedRegistrars(host, this.#known);
+    this.#doubtful = new DoubtfulRegistrars(host, this.#known);
     // After a timeout all are equal, or silent preferred registrars could fill every round.
     const prefers = (registrar: MessageTransport): boolean =>
       this.#timedOutRounds > 0 || events.prefers?.(registrar) !== false;
@@ -132,7 +132,7 @@ export class RegistrarHunt {
   stop(): void {
     this.#endHunt();
     this.#nearest?.stop();
-    this.#omitted.abortChecks();
+    this.#doubtful.abortChecks();
     this.#lookupTimer?.cancel();
     this.#phase = 'stopped';
     const home = this.#home;
@@ -206,7 +206,7 @@ export class RegistrarHunt {
   #beginRound(looksUp = true): void {
     this.#endHunt();
     this.#nearest?.interrupt();
-    this.#omitted.abortChecks();
+    this.#doubtful.abortChecks();
     this.#phase = 'round';
     const timeoutMs = backOffMs(timeoutsMs(this.#options.huntTimeoutMs, this.#options), this.#timedOutRounds);
     this.#timer = this.#host.setTimer(timeoutMs, () => this.#roundTimedOut());
@@ -365,13 +365,15 @@ export class RegistrarHunt {
     if (channel === this.#home || this.#accepted.has(channel)) this.#events.onMessage(message, channel);
   }
 
-  #onList({ transports, omitsDoubtful = false }: ServerAnnounce, home: MessageTransport): void {
+  #onList({ transports, doubtfulCount = 0 }: ServerAnnounce, home: MessageTransport): void {
     this.#host.log('debug', 'registrars listed', { registrars: transports });
-    const omitted = this.#known.listed(transports, home);
+    const certainCount = Math.max(0, transports.length - doubtfulCount);
+    const omitted = this.#known.listed(transports.slice(0, certainCount), home);
     this.#nearest?.onRegistrarsChanged();
     if (omitted.length === 0) return;
-    this.#omitted.abortChecks();
-    if (omitsDoubtful) for (const transport of omitted) this.#omitted.check(transport);
+    const doubtful = transports.slice(certainCount);
+    for (const known of omitted)
+      if (doubtful.some((one) => sameEndpoint(one, known))) this.#doubtful.check(known);
     this.#lookupTimer?.cancel();
     this.#lookupTimer = this.#host.setTimer(this.#options.listedLifeMs, () => this.lookUpNames());
   }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { PoolUserEngine } from '../../src/pool-user/pool-user-engine.ts';
 import { realPool, startElement, startUser } from '../pool-element/registrar-pool.ts';
-import { AsapWorld, FakeRegistrar, otherPool } from '../registrar-hunt/asap-world.ts';
+import { AsapWorld, FakeRegistrar, otherPool, transportOf } from '../registrar-hunt/asap-world.ts';
 import { hunter } from '../registrar-hunt/hunter.ts';
 import { RegistrarWorld } from '../registrar/support/registrar-world.ts';
 import type { TestRegistrar } from '../registrar/support/registrar-world.ts';
@@ -104,10 +104,10 @@ it('a client that was offline when a registrar stopped forgets it too', () => {
 });
 
 it.each([
-  { omitsDoubtful: true, isInName: false, known: 1 },
-  { omitsDoubtful: false, isInName: false, known: 0 },
-  { omitsDoubtful: false, isInName: true, known: 0 },
-])('an omitted registrar that answers is kept only after a doubtful list: %o', (row) => {
+  { doubtfulCount: 1, isInName: false, known: 1 },
+  { doubtfulCount: 0, isInName: false, known: 0 },
+  { doubtfulCount: 0, isInName: true, known: 0 },
+])('a registrar that answers is kept if it is doubtful, but not if it is left out: %o', (row) => {
   const world = new AsapWorld();
   const [home, other] = [new FakeRegistrar(world, 'home'), new FakeRegistrar(world, 'other')];
   world.names.set('registrars', ['home']);
@@ -118,10 +118,33 @@ it.each([
   hunt.lookUpNames();
   const list = { type: 'server-announce', registrarId: 1 } as const;
   home.send({ ...list, transports: [home.transport, other.transport] });
-  home.send({ ...list, transports: [home.transport], omitsDoubtful: row.omitsDoubtful });
+  home.send({
+    ...list,
+    transports: [home.transport, other.transport].slice(0, 1 + row.doubtfulCount),
+    doubtfulCount: row.doubtfulCount,
+  });
   world.clock.runFor(30_000);
   world.names.set('registrars', ['home']);
   world.clock.runFor(forgottenMs);
   expect(hunt.others().size).toBe(row.known);
   expect(other.channels.size).toBe(0);
+});
+
+it('a home registrar that lists only its private address stays known', () => {
+  const world = new AsapWorld();
+  const [first, translated] = [new FakeRegistrar(world, 'first'), new FakeRegistrar(world, 'public')];
+  const { hunt, homes } = hunter(world, { registrars: [first.transport] });
+  const list = { type: 'server-announce', registrarId: 1 } as const;
+  hunt.start();
+  world.clock.runFor(100);
+  first.send({ ...list, transports: [first.transport, translated.transport] });
+  world.clock.runFor(100);
+  first.kill();
+  world.clock.runFor(5_000);
+  translated.send({ ...list, transports: [transportOf('private')] });
+  world.clock.runFor(forgottenMs);
+  translated.kill();
+  translated.listen();
+  world.clock.runFor(10_000);
+  expect(homes).toEqual(['first', 'public', 'public']);
 });

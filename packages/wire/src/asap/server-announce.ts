@@ -27,8 +27,8 @@ import type { MessageTransport } from '../parameters/transport.ts';
  * an announcement, the bit marks such a list. Receivers ignore unknown flags (RFC 5354 section 4).
  */
 export const registrarsFlag = 0x80;
-/** The D bit, an extension: see {@link ServerAnnounce.omitsDoubtful}. */
-const doubtfulFlag = 0x40;
+/** With the N bit, these flags hold {@link ServerAnnounce.doubtfulCount}. */
+const doubtfulCountMask = 0x3f;
 
 /**
  * ASAP_SERVER_ANNOUNCE (RFC 5352 section 2.2.10). Registrars send it to everyone by multicast, and to clients that ask
@@ -44,8 +44,11 @@ export interface ServerAnnounce {
   readonly transports: readonly MessageTransport[];
   /** N bit: the transports are those of all registrars, for a client that asked for them. */
   readonly listsRegistrars?: boolean;
-  /** D bit, only with the N bit: the list leaves out a registrar that may have been killed, or may only be behind a firewall. */
-  readonly omitsDoubtful?: boolean;
+  /**
+   * With the N bit: how many of the last transports, up to 63, belong to registrars that were probably killed, but may only be behind
+   * a firewall. Older clients ignore the count, and keep them.
+   */
+  readonly doubtfulCount?: number;
   /** Extension: the name of the sender's operation scope. */
   readonly scope?: string;
 }
@@ -63,20 +66,20 @@ export function readServerAnnounce(reader: ParameterReader): ServerAnnounce {
     reader.leave();
   }
   const listsRegistrars = (reader.flags & registrarsFlag) !== 0;
-  const omitsDoubtful = listsRegistrars && (reader.flags & doubtfulFlag) !== 0;
+  const doubtfulCount = listsRegistrars ? reader.flags & doubtfulCountMask : 0;
   return {
     type: 'server-announce',
     registrarId,
     transports,
     ...(listsRegistrars && { listsRegistrars }),
-    ...(omitsDoubtful && { omitsDoubtful }),
+    ...(doubtfulCount > 0 && { doubtfulCount }),
     ...(scope !== null && { scope }),
   };
 }
 
 export function writeServerAnnounce(writer: ParameterWriter, message: ServerAnnounce): void {
-  const { registrarId, transports, listsRegistrars = false, omitsDoubtful = false } = message;
-  if (listsRegistrars) writer.flags = registrarsFlag | (omitsDoubtful ? doubtfulFlag : 0);
+  const { registrarId, transports, listsRegistrars = false, doubtfulCount = 0 } = message;
+  if (listsRegistrars) writer.flags = registrarsFlag | (doubtfulCount & doubtfulCountMask);
   writer.u32(registrarId);
   for (const transport of transports) writeTransport(writer, transport);
   scopeParameter.write(writer, message.scope); // RSPLIB would take it for a transport if it came first

@@ -102,7 +102,7 @@ export function asapMessages(profile: Profile): Arbitraries {
         registrarId: u32(),
         transports: fc.array(messageTransport(), { maxLength: 3 }),
         listsRegistrars: fc.constant(true),
-        omitsDoubtful: fc.constant(true),
+        doubtfulCount: fc.integer({ min: 1, max: 63 }),
       }),
       fc.record({
         type: fc.constant('server-announce'),

@@ -21,6 +21,13 @@ interface DroppedPeer {
   readonly atMs: number;
 }
 
+interface ListOptions {
+  /** The list tells of a peer's end. Otherwise a registrar that is alone sends none, since it may be cut off. */
+  readonly isRemoval: boolean;
+  /** Peers that the client is to check itself. */
+  readonly doubtful?: readonly Peer[];
+}
+
 /**
  * Tells clients where all registrars are, so that they still find one after all their configured registrars have moved.
  * The RFCs offer this only by multicast. Here each client that asked for it gets an ASAP_SERVER_ANNOUNCE whenever there
@@ -49,7 +56,7 @@ export class RegistrarList {
       this.#dropped.length > 0 &&
       this.#dropped.every(({ absence }) => absence === 'stopped') &&
       this.#peers().every(isActive);
-    this.#send(link, this.#peers().filter(isActive), haveAllStopped ? 'stopped' : undefined);
+    this.#send(link, this.#peers().filter(isActive), { isRemoval: haveAllStopped });
   }
 
   /** A registrar is new, or has a new address. */
@@ -100,16 +107,14 @@ export class RegistrarList {
     const sinceMs = this.#readers.get(link) ?? 0;
     const dropped = (wanted: Absence): Peer[] =>
       this.#dropped.flatMap(({ peer, absence, atMs }) => (absence === wanted && atMs >= sinceMs ? peer : []));
-    const removal = (['doubtful', 'stopped'] as const).find((absence) => dropped(absence).length > 0);
-    if (removal === undefined) this.#send(link, this.#peers().filter(isActive));
-    else this.#send(link, [...this.#peers(), ...dropped('silent')], removal);
+    const doubtful = dropped('doubtful');
+    const isRemoval = doubtful.length > 0 || dropped('stopped').length > 0;
+    const peers = isRemoval ? [...this.#peers(), ...dropped('silent')] : this.#peers().filter(isActive);
+    this.#send(link, peers, { isRemoval, doubtful });
   }
 
-  /**
-   * Lists only transports with the protocol that the client uses here: it may not support the other one.
-   * @param removal why a registrar is left out. Without it, a registrar that is alone sends nothing, since it may be cut off.
-   */
-  #send(link: AsapLink, peers: readonly Peer[], removal?: 'stopped' | 'doubtful'): void {
+  /** Lists only transports with the protocol that the client uses here: it may not support the other one. */
+  #send(link: AsapLink, peers: readonly Peer[], { isRemoval, doubtful = [] }: ListOptions): void {
     const core = this.#core;
     const { host, id, settings } = core;
     const { local, remote } = link.channel;
@@ -125,19 +130,22 @@ export class RegistrarList {
         ? []
         : spoken.flatMap((transport) => withoutLoopback(transport) ?? []);
     };
-    const others = peers.flatMap((peer) => usable(peer.asapTransports, machineOfPeer(core, peer)));
-    if (others.length === 0 && removal === undefined) return;
+    const transportsOf = (peer: Peer): MessageTransport[] =>
+      usable(peer.asapTransports, machineOfPeer(core, peer));
+    const others = peers.flatMap(transportsOf);
+    if (others.length === 0 && !isRemoval) return;
     const own = usable(
       settings.asapTransports.map((transport) => reachableTransport(transport, local, host)),
       'here',
     );
-    const transports = [...own, ...others].slice(0, maxListedTransports);
+    const transports = [...own, ...others, ...doubtful.flatMap(transportsOf)].slice(0, maxListedTransports);
+    const doubtfulCount = transports.length - own.length - others.length;
     link.send({
       type: 'server-announce',
       registrarId: id,
       transports,
       listsRegistrars: true,
-      ...(removal === 'doubtful' && { omitsDoubtful: true }),
+      ...(doubtfulCount > 0 && { doubtfulCount }),
     });
   }
 }

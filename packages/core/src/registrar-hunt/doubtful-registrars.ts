@@ -4,10 +4,10 @@ import type { KnownRegistrars } from './known-registrars.ts';
 import type { RegistrarUserHost } from './registrar-hunt-options.ts';
 
 /**
- * Checks registrars that the home registrar has removed from its list on a doubtful sign. To the home registrar, a firewall that
+ * Checks registrars that the home registrar lists as doubtful. To the home registrar, a firewall that
  * rejects packets looks like a killed peer. So a registrar that still accepts this client's connection stays known.
  */
-export class OmittedRegistrars {
+export class DoubtfulRegistrars {
   readonly #host: RegistrarUserHost;
   readonly #known: KnownRegistrars;
   readonly #opening = new Set<Channel<AsapMessage>>();
