@@ -113,7 +113,10 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft'))).each(['SCTP', 'TL
   'over %s',
   (transport) => {
     let keys: TestKeys;
-    beforeAll(async () => void (await (keys = new TestKeys()).update()));
+    beforeAll(async () => {
+      keys = new TestKeys();
+      await keys.update();
+    });
     afterAll(() => keys.remove());
     const as = (role: string): string[] => [
       '--json',
