@@ -5,7 +5,7 @@ import type { Path } from './path.ts';
 
 /**
  * How many HEARTBEATs a refused path gets, and the time after each: 20 ms, or more on long paths, so that each has time for a round trip. A peer
- * that has never answered a probe gets more than RTO.Initial, because address translators refuse probes too, and the process behind them may be busy.
+ * that has never answered a probe gets more than RTO.Initial, because firewalls refuse probes too, and the process behind them may be busy.
  */
 const questions = 2;
 const leastWaitMs = 20;
@@ -80,7 +80,9 @@ export class PathWatch {
 
   #refused(probedMs: number | undefined): void {
     const path = this.#path;
-    const { state } = this.#block;
+    const { state, role } = this.#block;
+    // A NAT in front of the opener refuses every probe, since probes come from another UDP port than the one that the opener has addressed.
+    if (role === 'acceptor' && probedMs === undefined) return;
     if (path.isRefused || path.state !== 'active') return;
     if (state === 'shutdown-sent' || state === 'shutdown-ack-sent') return; // RFC 9260 section 8.3: no HEARTBEATs any more
     path.isRefused = true;

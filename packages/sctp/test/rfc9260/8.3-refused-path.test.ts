@@ -48,6 +48,18 @@ describe('a path where the machine of the peer refuses packets is asked at once 
     expect(endA.events.at(-1)).toBe('down lost');
   });
 
+  test('the accepting side ignores refusals until a probe has been answered, because a NAT refuses them all', () => {
+    const bench = new SctpBench();
+    const { a, z, endZ } = measuredPair(bench);
+    bench.lose(/A > Z/, Infinity);
+    z.hearRefusal(a.addresses[0], false);
+    expect(bench.after(20_000)).toEqual([]);
+    expect(endZ.downAtMs).toBeUndefined();
+    z.hearRefusal(a.addresses[0]);
+    bench.clock.run(50);
+    expect(endZ.events.at(-1)).toBe('down lost');
+  });
+
   test('a peer with two addresses is lost when neither answers', () => {
     const bench = new SctpBench();
     const { a, z, endA } = measuredPair(bench, 2);
