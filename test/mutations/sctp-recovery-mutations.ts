@@ -132,8 +132,8 @@ export const sctpRecoveryMutations: readonly Mutation[] = [
     name: 'taken-back-is-lost',
     broken: 'a SHUTDOWN chunk takes all gap acknowledgements back',
     file: 'association/transmitter.ts',
-    from: 'this.#sackReader.read(cumulativeTsn, undefined, false)',
-    to: 'this.#sackReader.read(cumulativeTsn, [], false)',
+    from: 'this.#sackReader.read(cumulativeTsn, undefined)',
+    to: 'this.#sackReader.read(cumulativeTsn, [])',
   },
   {
     name: 'old-acknowledgement-believed',

@@ -4,7 +4,6 @@ export class CongestionWindow {
   #windowBytes: number;
   #slowStartThresholdBytes = 0xffff_ffff;
   #partialBytesAcked = 0;
-  #decaying = false;
 
   /**
    * @param maxDataBytes PMDCS: how many bytes of DATA chunks one packet carries
@@ -29,7 +28,6 @@ export class CongestionWindow {
    * @param share of the usual growth, for windows that are coupled
    */
   acknowledged(ackedBytes: number, flightBytes: number, inFastRecovery: boolean, share = 1): void {
-    this.#decaying = false;
     const isFull = flightBytes >= this.#windowBytes;
     if (this.#windowBytes <= this.#slowStartThresholdBytes) {
       if (isFull && !inFastRecovery) this.#windowBytes += share * Math.min(ackedBytes, this.#maxDataBytes);
@@ -65,13 +63,15 @@ export class CongestionWindow {
     this.#windowBytes = this.#maxDataBytes;
   }
 
-  /** Section 7.2.1: the window of an idle path shrinks, once for each RTO. */
+  /**
+   * Section 7.2.1: the window of an idle path shrinks, once for each RTO. As in TCP (RFC 2861), ssthresh never falls here. Otherwise one small
+   * message and a pause would end slow start without any loss.
+   */
   idle(idleMs: number, timeoutMs: number): void {
     const floorBytes = 4 * this.#maxDataBytes;
     for (let times = Math.floor(idleMs / timeoutMs); times > 0; times -= 1) {
       if (this.#windowBytes <= floorBytes) return;
-      if (!this.#decaying) this.#slowStartThresholdBytes = this.#windowBytes;
-      this.#decaying = true;
+      this.#slowStartThresholdBytes = Math.max(this.#slowStartThresholdBytes, this.#windowBytes);
       this.#windowBytes = Math.max(this.#windowBytes / 2, floorBytes);
     }
   }

@@ -57,15 +57,6 @@ export class RetransmissionTimeout {
     this.#timeoutMs = bounded(2 * this.#timeoutMs, parameters);
   }
 
-  /**
-   * Something was acknowledged, so half of a backoff is undone, although a retransmission measures nothing (Karn's algorithm, rule C5). Without
-   * this, consecutive losses would block a path for up to RTO.Max. If the timeout is simply too short for the path, the peer reports
-   * duplicates, and the backoff continues until there is a measurement.
-   */
-  answered(parameters: ProtocolParameters, peerHasDuplicates: boolean): void {
-    if (!peerHasDuplicates) this.#timeoutMs = Math.max(this.#computed(parameters), this.#timeoutMs / 2);
-  }
-
   /** Undoes a backoff, and applies changed bounds. */
   rebound(parameters: ProtocolParameters): void {
     this.#timeoutMs = this.#computed(parameters);

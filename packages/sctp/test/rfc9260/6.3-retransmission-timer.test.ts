@@ -43,16 +43,13 @@ describe('RTO (section 6.3.1)', () => {
     expect(timeout.timeoutMs).toBe(500);
   });
 
-  test('an acknowledgement that measures nothing takes back half of a backing off, unless the peer has duplicates', () => {
-    const timeout = new RetransmissionTimeout(parameters);
-    timeout.measured(200, parameters);
-    for (let count = 0; count < 3; count += 1) timeout.backOff(parameters);
-    timeout.answered(parameters, true);
-    expect(timeout.timeoutMs).toBe(4_800);
-    timeout.answered(parameters, false);
-    expect(timeout.timeoutMs).toBe(2_400);
-    for (let count = 0; count < 5; count += 1) timeout.answered(parameters, false);
-    expect(timeout.timeoutMs).toBe(600);
+  test('an acknowledgement that measures nothing keeps the backoff', () => {
+    const bench = new SctpBench();
+    const { endA, endZ } = bench.pair();
+    bench.lose(/DATA/, 1);
+    endA.send('x');
+    bench.clock.run(1_500);
+    expect([endZ.messages, endA.association.status().paths[0]?.rtoMs]).toEqual([['x'], 2_000]);
   });
 
   test('other bounds hold at once', () => {

@@ -32,21 +32,29 @@ describe('slow start (section 7.2.1)', () => {
     expect(window.windowBytes).toBe(4_404 + gain);
   });
 
-  test('an idle path halves its window once for each RTO, down to 4 packets; ssthresh remembers it', () => {
+  test('an idle path halves its window once for each RTO, down to 4 packets; ssthresh does not fall', () => {
     const window = new CongestionWindow(full, false);
     for (let count = 0; count < 20; count += 1) window.acknowledged(full, window.windowBytes, false);
     const before = window.windowBytes;
     window.idle(999, 1_000);
     expect(window.windowBytes).toBe(before);
     window.idle(1_000, 1_000);
-    expect([window.windowBytes, window.slowStartThresholdBytes]).toEqual([before / 2, before]);
+    expect([window.windowBytes, window.slowStartThresholdBytes]).toEqual([before / 2, 0xffff_ffff]);
     window.idle(2_000, 1_000);
     expect([window.windowBytes, window.slowStartThresholdBytes]).toEqual([
       Math.max(before / 8, 4 * full),
-      before,
+      0xffff_ffff,
     ]);
     window.idle(1_000_000, 1_000);
     expect(window.windowBytes).toBe(4 * full);
+  });
+
+  test('ssthresh remembers a larger window of an idle path', () => {
+    const window = new CongestionWindow(full, false);
+    window.lossReported();
+    window.acknowledged(full, window.windowBytes, false);
+    window.idle(5_000, 1_000);
+    expect([window.windowBytes, window.slowStartThresholdBytes]).toEqual([4 * full, 5 * full]);
   });
 
   test('an idle path does not widen a small window', () => {
@@ -323,6 +331,9 @@ describe('over a whole transfer', () => {
     bench.clock.run(60_000);
     endA.send(1_452);
     bench.clock.run(1);
-    expect(pathOf(endA)).toMatchObject({ congestionWindowBytes: 4 * full, slowStartThresholdBytes: before });
+    expect(pathOf(endA)).toMatchObject({
+      congestionWindowBytes: 4 * full,
+      slowStartThresholdBytes: 0xffff_ffff,
+    });
   });
 });
