@@ -27,6 +27,7 @@ export { SctpKernelTransport } from './sctp-kernel/sctp-kernel-transport.ts';
 export type { SctpKernelTransportOptions } from './sctp-kernel/sctp-kernel-transport.ts';
 export { SctpRawTransport } from './sctp-raw/sctp-raw-transport.ts';
 export type { SctpRawTransportOptions } from './sctp-raw/sctp-raw-transport.ts';
+export { ownStackParametersOf } from './sctp-udp/sctp-parameters.ts';
 export { SctpUdpTransport } from './sctp-udp/sctp-udp-transport.ts';
 export type { SctpUdpTransportOptions } from './sctp-udp/sctp-udp-transport.ts';
 export * from './udp-multicast/announce-group.ts';

@@ -47,7 +47,14 @@ export class DataTransfer {
     this.receiver = new Receiver(block, start.remoteInitialTsn, (message) => owner.deliver(message));
     const { acknowledgement } = this.receiver;
     const { localInitialTsn, remoteWindowBytes } = start;
-    this.transmitter = new Transmitter(block, queue, localInitialTsn, remoteWindowBytes, acknowledgement);
+    this.transmitter = new Transmitter(
+      block,
+      queue,
+      localInitialTsn,
+      remoteWindowBytes,
+      acknowledgement,
+      () => this.progressed(),
+    );
     this.shutdown = new Shutdown(block, this.transmitter, this.receiver, () => owner.closed());
   }
 

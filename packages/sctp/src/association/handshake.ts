@@ -86,6 +86,7 @@ export class Handshake {
   #timeoutMs: number;
   #cookie: CookieToEcho | undefined;
   #cookieSentAtMs = 0;
+  #firstCookieSentAtMs = 0;
   #staleCookies = 0;
   #cookiePreservativeMs: number | undefined;
   peer: PeerStart | undefined;
@@ -239,8 +240,9 @@ export class Handshake {
   /** The COOKIE ACK has arrived. After a retransmission nobody knows which COOKIE ECHO it answers. */
   measureRoundTrip(): void {
     const { host, paths } = this.#block;
-    if (this.#transmissions === 1)
-      paths.primary.timeout.leastRoundTripTimeMs = host.nowMs() - this.#cookieSentAtMs;
+    // A path that is longer than RTO.Initial always sees a repetition. The result is then an upper bound, which later measurements lower.
+    if (this.#transmissions === 1 || this.#block.hasInternetTuning)
+      paths.primary.timeout.leastRoundTripTimeMs = host.nowMs() - this.#firstCookieSentAtMs;
   }
 
   /** The handshake is over, successfully or not. */
@@ -397,6 +399,7 @@ export class Handshake {
     this.#transmissions += 1;
     this.#alarm.set(this.#timeoutMs);
     this.#cookieSentAtMs = host.nowMs();
+    if (this.#transmissions === 1) this.#firstCookieSentAtMs = this.#cookieSentAtMs;
     if (path === undefined) return;
     const write = (packet: PacketWriter): void => {
       writeCookieEcho(packet, { cookie: cookie.bytes });

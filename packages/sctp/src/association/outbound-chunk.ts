@@ -43,6 +43,8 @@ export class OutboundChunk implements DataChunk {
   isTimed = false;
   /** Miss indications (section 7.2.4). */
   missed = 0;
+  /** After the third of them on a path that reorders: when the chunk counts as lost. */
+  lostAtMs: number | undefined = undefined;
   /** It was lost to a timeout: the next transmission tries another path (section 6.4.1). */
   wantsOtherPath = false;
 

@@ -10,7 +10,10 @@ export class RetransmissionTimeout {
   /** Without queues and delayed acknowledgements. The handshake gives the first value. */
   leastRoundTripTimeMs: number | undefined;
   #variationMs = 0;
+  #latestMs: number | undefined;
   #timeoutMs: number;
+  /** 'doubted' after a timeout of DATA, and 'checking' once a HEARTBEAT has been sent to measure the path again. */
+  estimate: 'trusted' | 'doubted' | 'checking' = 'trusted';
 
   constructor(parameters: ProtocolParameters) {
     this.#timeoutMs = parameters.rtoInitialMs;
@@ -39,6 +42,8 @@ export class RetransmissionTimeout {
   /** Rules C1 to C7. A clock that does not advance between sending and receipt gives 0: still a measurement. */
   measured(roundTripTimeMs: number, parameters: ProtocolParameters): void {
     const { rtoAlpha, rtoBeta } = parameters;
+    this.#latestMs = roundTripTimeMs;
+    this.estimate = 'trusted';
     this.leastRoundTripTimeMs = Math.min(this.leastRoundTripTimeMs ?? Infinity, roundTripTimeMs);
     if (this.#smoothedMs === undefined) {
       this.#smoothedMs = roundTripTimeMs;
@@ -52,9 +57,14 @@ export class RetransmissionTimeout {
     this.#timeoutMs = this.#computed(parameters);
   }
 
-  /** Rule E2 of section 6.3.3. */
+  /** Rule E2 of section 6.3.3. RTO.Max holds here with any tuning, so a long path delays the detection of a dead peer only once. */
   backOff(parameters: ProtocolParameters): void {
     this.#timeoutMs = bounded(2 * this.#timeoutMs, parameters);
+  }
+
+  /** The path answers, so the timeout must cover its round trip. A backoff stays until the next measurement (Karn's algorithm). */
+  coverRoundTrip(parameters: ProtocolParameters): void {
+    this.#timeoutMs = Math.max(this.#timeoutMs, this.#neededMs(parameters));
   }
 
   /** Undoes a backoff, and applies changed bounds. */
@@ -63,7 +73,19 @@ export class RetransmissionTimeout {
   }
 
   #computed(parameters: ProtocolParameters): number {
-    return bounded(this.#smoothedMs === undefined ? parameters.rtoInitialMs : this.expectedMs, parameters);
+    const estimateMs = this.#smoothedMs === undefined ? parameters.rtoInitialMs : this.expectedMs;
+    return Math.max(bounded(estimateMs, parameters), this.#neededMs(parameters));
+  }
+
+  /**
+   * With the tuning 'internet': the time for a round trip and a delayed acknowledgement (RFC 9002 section 6.2.1), even beyond RTO.Max. A process
+   * that was blocked inflates the estimate for long, so only the latest measurement can justify that excess.
+   */
+  #neededMs({ tuning, sackDelayMs, rtoMaxMs, associationMaxRetransmissions }: ProtocolParameters): number {
+    if (tuning !== 'internet') return 0;
+    const justifiedMs = 2 * (this.#latestMs ?? this.leastRoundTripTimeMs ?? 0);
+    const longestMs = Math.max(rtoMaxMs, Math.min(justifiedMs, associationMaxRetransmissions * rtoMaxMs));
+    return Math.min((this.expectedMs || justifiedMs) + sackDelayMs, longestMs);
   }
 }
 

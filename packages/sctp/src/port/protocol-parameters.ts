@@ -17,6 +17,11 @@ export interface ProtocolParameters {
   readonly rtoMaxMs: number;
   /** Max.Burst: packets that one event may release into the network at most; 4. */
   readonly maxBurstPackets: number;
+  /**
+   * 'internet' adapts the sender to long and changing paths, as TCP and QUIC do: the window starts larger and grows faster, a reduction is undone
+   * if nothing was lost, and a first timeout may exceed RTO.Max. The peer needs no support for it. Default: 'rfc9260'.
+   */
+  readonly tuning?: 'rfc9260' | 'internet';
   /** RTO.Alpha, 1/8. */
   readonly rtoAlpha: number;
   /** RTO.Beta, 1/4. */
@@ -82,7 +87,9 @@ export function changedParameters(
   changes: Partial<ProtocolParameters> | undefined,
 ): ProtocolParameters {
   if (changes === undefined) return parameters;
-  const { multipath = 'off', giveUpBy = 'count' } = changes;
+  const { multipath = 'off', giveUpBy = 'count', tuning = 'rfc9260' } = changes;
+  if (!['rfc9260', 'internet'].includes(tuning))
+    throw new SctpError('invalid-argument', `tuning: expected 'rfc9260' or 'internet', got ${tuning}`);
   if (!['count', 'time'].includes(giveUpBy))
     throw new SctpError('invalid-argument', `giveUpBy: expected 'count' or 'time', got ${giveUpBy}`);
   const margin = changes.rtoMinMs === undefined ? undefined : { failoverMarginMs: Infinity };

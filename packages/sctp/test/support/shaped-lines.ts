@@ -41,7 +41,9 @@ const timing = {
   pathMaxRetransmissions: 2,
   associationMaxRetransmissions: 5,
   quickFailover: true,
-};
+  tuning: 'internet',
+  maxBurstPackets: 10,
+} as const;
 const packetBytes = 1_252;
 const ipAndUdpBytes = 28;
 const cutMs = 3_000;

@@ -38,9 +38,9 @@ export function protocolParametersOf(timing: TransportTiming): Partial<ProtocolP
   };
 }
 
-/** The same for our own stack, which keeps to those times with any number of paths. */
+/** The same for our own stack, which keeps to those times with any number of paths, and lets the RTO follow a longer round trip. */
 export function ownStackParametersOf(timing: TransportTiming): Partial<ProtocolParameters> {
-  return { ...protocolParametersOf(timing), giveUpBy: 'time' };
+  return { ...protocolParametersOf(timing), giveUpBy: 'time', tuning: 'internet', maxBurstPackets: 10 };
 }
 
 /** Derives SCTP's limits from those of a transport. */

@@ -28,6 +28,7 @@ export function isInFastRecovery(path: Path): boolean {
 export function reduceOnce({ path, packetNumber }: OutboundChunk, cutBytes?: number): boolean {
   if (packetNumber <= path.recoveryPacket) return false;
   path.recoveryPacket = path.packetNumber;
+  path.reduction = undefined;
   path.congestion.lossReported(cutBytes);
   return true;
 }
