@@ -12,6 +12,7 @@ import { saraMutations } from './sara-mutations.ts';
 import { sctpAssociationMutations } from './sctp-association-mutations.ts';
 import { sctpDataMutations } from './sctp-data-mutations.ts';
 import { sctpExtensionMutations } from './sctp-extension-mutations.ts';
+import { sctpPaceMutations } from './sctp-pace-mutations.ts';
 import { sctpRecoveryMutations } from './sctp-recovery-mutations.ts';
 import { sessionMutations } from './session-mutations.ts';
 import { stepMutations } from './step-mutations.ts';
@@ -60,6 +61,7 @@ export const sctpSuite: MutationSuite = {
     ...sctpAssociationMutations,
     ...sctpDataMutations,
     ...sctpRecoveryMutations,
+    ...sctpPaceMutations,
     ...sctpExtensionMutations,
   ],
   worlds: 'sctp',

@@ -3,6 +3,7 @@ import type { SctpExtension } from '@rserpool/sctp';
 import { RandomStream } from '@rserpool/world';
 import { Draw } from '../mixed-world/draw.ts';
 import { Attacker } from './attacker.ts';
+import { ChangingPath } from './changing-path.ts';
 import { Connections } from './connections.ts';
 import { AllSctpInvariants } from './invariants/all-sctp-invariants.ts';
 import { SctpFaults } from './sctp-faults.ts';
@@ -45,7 +46,7 @@ const settlingMs = 600_000;
 
 /**
  * Runs the world of one seed: associations, traffic and faults; then healing, until nothing waits; new associations where there are none; and an end
- * in order; all of it watched by {@link AllSctpInvariants}.
+ * in order; all of it watched by {@link AllSctpInvariants}. The seed's {@link ChangingPath} follows.
  * @throws WorldViolation when an invariant is broken
  */
 export function runSctpWorld(seed: number, options: SctpWorldOptions = {}): SctpWorldResult {
@@ -128,6 +129,7 @@ class SctpRun {
     const settledMs = clock.nowMs - healedMs;
     this.#connectAnew();
     this.#end();
+    if (this.#options.checkers !== false) this.#runChangingPath();
     return {
       seed: clock.seed,
       events: clock.eventsRun,
@@ -137,6 +139,13 @@ class SctpRun {
       counts: this.#statistics.counts,
       digest: this.#digest?.text,
     };
+  }
+
+  #runChangingPath(): void {
+    const path = new ChangingPath(this.#world.clock.seed);
+    const { observer } = this.#options;
+    if (observer !== undefined) path.world.observers.push(observer(path.world, this.#plan));
+    path.run();
   }
 
   #start(machine: SctpMachine): void {

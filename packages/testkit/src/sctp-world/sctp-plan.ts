@@ -101,7 +101,9 @@ export function drawSctpPlan(draw: Draw): SctpPlan {
   const factors = draw.chance(0.4) ? [1.25, 2, 2.5] : [];
   return {
     ...plan,
-    machines: withPaths.map((machine) => withLaterChoices(draw, machine)),
+    machines: withPaths
+      .map((machine) => withLaterChoices(draw, machine))
+      .map((machine) => withTuning(draw, machine)),
     largerPacketsBytes: factors
       .map((factor) => (factor * maxPacketBytes) & ~3)
       .filter((sizeBytes) => sizeBytes <= largestPacketBytes),
@@ -118,6 +120,11 @@ function withLaterChoices(draw: Draw, machine: MachinePlan): MachinePlan {
   const parameters = draw.chance(0.3) ? others : { ...others, quickFailover: quickFailover === true };
   const margin = draw.chance(0.4) ? { failoverMarginMs: draw.between(20, 400) } : {};
   return { ...machine, parameters: { ...parameters, ...margin }, isWildcard: draw.chance(0.4) };
+}
+
+function withTuning(draw: Draw, machine: MachinePlan): MachinePlan {
+  const tuning = draw.chance(0.5) ? 'internet' : 'rfc9260';
+  return { ...machine, parameters: { ...machine.parameters, tuning } };
 }
 
 function withPathUse(draw: Draw, machine: MachinePlan): MachinePlan {

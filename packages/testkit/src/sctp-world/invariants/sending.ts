@@ -70,7 +70,8 @@ const commonHeaderBytes = 12;
 /**
  * Before a packet with DATA is sent, less than the congestion window is in flight on its path, so that at most one packet exceeds it (RFC 9260
  * section 6.1, rule B). One packet of a Fast Retransmit goes all the same (section 7.2.4). What is in flight counts at least what was just sent.
- * The window begins as section 7.2.1 says, and grows by a packet in an event at most.
+ * The window begins as section 7.2.1 says, and grows by a packet in an event at most. With the tuning 'internet' it begins as in
+ * RFC 6928, and never exceeds twice the largest flight by more than a packet.
  */
 export class CongestionWindow extends SctpInvariant {
   readonly name = 'congestion-window';
@@ -78,6 +79,7 @@ export class CongestionWindow extends SctpInvariant {
   readonly #haveSent = new Set<AssociationEnd>();
   /** By end and path. */
   readonly #windows = new WeakMap<AssociationEnd, Map<string, number>>();
+  readonly #largestFlightsBytes = new WeakMap<AssociationEnd, number>();
 
   override onDataSent({ end, packet, path, newChunks }: DataSending): void {
     if (path === undefined) this.violated(`${end.name} sends DATA to an address that is not on a path`);
@@ -101,12 +103,21 @@ export class CongestionWindow extends SctpInvariant {
     for (const end of ends) if (end.isAlive) this.#lookAtGrowth(end);
   }
 
+  #usedWindowBytes(end: AssociationEnd, path: PathStatus): number {
+    const flightBytes = Math.max(this.#largestFlightsBytes.get(end) ?? 0, path.flightBytes);
+    this.#largestFlightsBytes.set(end, flightBytes);
+    const { maxPacketBytes, largerPacketsBytes } = end.process.options;
+    const packetBytes = Math.max(maxPacketBytes, ...largerPacketsBytes);
+    return Math.max(14_600, 4 * packetBytes, 2 * flightBytes + packetBytes);
+  }
+
   #lookAtGrowth(end: AssociationEnd): void {
     let windows = this.#windows.get(end);
     if (windows === undefined) this.#windows.set(end, (windows = new Map<string, number>()));
     for (const path of end.association.status().paths) {
       const before = windows.get(path.address);
-      const allowed = before === undefined ? initialWindowBytes(path) : grownWindowBytes(before, path);
+      const standard = before === undefined ? initialWindowBytes(path) : grownWindowBytes(before, path);
+      const allowed = end.parameters.tuning === 'internet' ? this.#usedWindowBytes(end, path) : standard;
       if (path.congestionWindowBytes > allowed) {
         const change = before === undefined ? 'begins with' : `grows from ${before} to`;
         this.violated(
@@ -227,6 +238,9 @@ export class FastRetransmission extends SctpInvariant {
   #due: { readonly end: AssociationEnd; readonly tsn: number } | undefined;
 
   override onFastRetransmissionDue(end: AssociationEnd, tsn: number): void {
+    // The reordering window of RFC 8985.
+    const mayWait = end.parameters.tuning === 'internet' && !isMultipath(end);
+    if (mayWait && this.view.wire.sentBy(end)?.hasSeenDisorder === true) return;
     this.#due = { end, tsn };
   }
 

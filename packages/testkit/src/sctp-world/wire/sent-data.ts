@@ -38,6 +38,8 @@ export class SentData {
   acknowledgedBytes = 0;
   /** Set whenever something is sent again that was reported missing: a sender may have left Fast Recovery by a timeout, and entered it again. */
   #fastRecoveryExit: number | undefined;
+  /** The peer has reported a duplicate, or acknowledged a packet after a later one. */
+  hasSeenDisorder = false;
   readonly #paths = new Map<string, SentOnPath>();
 
   constructor(initialTsn: number, windowBytes: number) {
@@ -119,6 +121,7 @@ export class SentData {
    * @returns the first TSN that must be sent again at once (Fast Retransmit); undefined where none is
    */
   acknowledged(sack: SeenSack, timeouts: number, isMultipath: boolean): number | undefined {
+    if (sack.duplicates.length > 0) this.hasSeenDisorder = true;
     if (isAfter(this.cumulativeTsn, sack.cumulativeTsn)) return undefined;
     this.windowBytes = sack.windowBytes;
     this.acknowledgedUpTo(sack.cumulativeTsn);
@@ -134,11 +137,16 @@ export class SentData {
     if (!isAfter(tsn, this.cumulativeTsn)) return;
     for (const chunk of this.outstanding.values()) {
       if (isAfter(chunk.tsn, tsn)) break;
-      chunk.path.acknowledged(chunk);
+      this.#arrived(chunk);
       this.acknowledgedBytes += chunk.userBytes;
       this.outstanding.delete(chunk.tsn);
     }
     this.cumulativeTsn = tsn;
+  }
+
+  #arrived(chunk: SentChunk): void {
+    if (!chunk.isGapAcknowledged && chunk.path.isLate(chunk)) this.hasSeenDisorder = true;
+    chunk.path.acknowledged(chunk);
   }
 
   /** With multipath, each path finds its own losses and has its own Fast Recovery. */
@@ -163,7 +171,7 @@ export class SentData {
     for (const chunk of this.outstanding.values()) {
       const isReported = isInGap(chunk.tsn, sack);
       if (isReported && !chunk.isGapAcknowledged) newest = chunk.tsn;
-      if (isReported) chunk.path.acknowledged(chunk);
+      if (isReported) this.#arrived(chunk);
       if (!isReported && chunk.isGapAcknowledged) chunk.wasTakenBack = true;
       chunk.isGapAcknowledged = isReported;
     }

@@ -21,6 +21,10 @@ export class SentOnPath {
     if (!mayBeGivenUp) this.#knownPacket = Math.max(this.#knownPacket, packetNumber);
   }
 
+  isLate({ transmissions, packetNumber }: Transmission): boolean {
+    return transmissions === 1 && packetNumber < this.#arrivedPacket;
+  }
+
   isOvertaken({ packetNumber }: Transmission): boolean {
     return this.#arrivedPacket >= packetNumber + missThreshold;
   }
