@@ -53,7 +53,7 @@ describe('the timeout', () => {
 describe('the window', () => {
   function windowOf160Packets(): CongestionWindow {
     const window = new CongestionWindow(full, false, 'internet');
-    window.beginAsPrimary();
+    window.beginWithNewData();
     for (let round = 0; round < 4; round += 1)
       window.acknowledged(window.windowBytes, window.windowBytes, false);
     return window;

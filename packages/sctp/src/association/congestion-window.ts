@@ -27,10 +27,10 @@ export class CongestionWindow {
   }
 
   /**
-   * Widens the initial window of the path on which an association begins. Other paths begin with the retransmissions of a failed one, and only
-   * a timeout would repair an overflow there.
+   * Widens the initial window. A path that begins with the retransmissions of a failed one keeps it small, because only a timeout would repair
+   * an overflow there.
    */
-  beginAsPrimary(): void {
+  beginWithNewData(): void {
     if (this.tuning === 'internet') this.#windowBytes = this.#restartBytes;
   }
 
