@@ -45,7 +45,7 @@ const leastCalls = 3;
 /** More would keep the CPU busy. Lines with random loss are slow, and need the larger sample. */
 const mostCalls = { withoutLoss: 5, withLoss: 41 };
 /** Between the starts of two lines, so that their large calls do not compete for the CPU. */
-const staggerMs = 15_000;
+const staggerMs = 27_000;
 const targetRatio = 1.5;
 
 /** A server and a connected client on one transport, with a copy of the line to themselves. */
