@@ -108,3 +108,15 @@ test('once a path has reordered, a late chunk is awaited, and a lost one is stil
   bench.lose(/DATA 16$/, 1);
   expect(sendEight()).toEqual([2, 0, true]);
 });
+
+test('data that arrives behind a lost chunk is progress for its sender', () => {
+  const bench = new SctpBench(50);
+  const end = bench.connect(bench.endpoint('A', { parameters }), bench.endpoint('Z'));
+  bench.clock.run(1_000);
+  const directions: string[] = [];
+  Object.assign(end, { onProgress: (direction: string) => directions.push(direction) });
+  bench.lose(/DATA 0$/, 1);
+  for (let count = 0; count < 3; count += 1) end.send(1_400);
+  bench.clock.run(150);
+  expect(directions).toEqual(['out', 'out']);
+});

@@ -24,7 +24,7 @@ export class SendQueue {
   firstStreamSequence = 0;
   /** The application was asked to wait, so it has more to send than is here. */
   isBacklogged = false;
-  /** Number of all chunks that were cumulatively acknowledged. */
+  /** Counts acknowledgements of chunks: cumulative ones, and those in gap blocks, which are the only progress while a loss is repaired. */
   acknowledgedChunks = 0;
 
   /** User bytes not yet in a chunk. */
