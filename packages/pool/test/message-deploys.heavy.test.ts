@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { PayloadProtocol } from '@rserpool/core';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import type { Log, ServedSession, SessionOptions } from '../src/index.ts';
+import type { Log, ServedSession, Session, SessionOptions } from '../src/index.ts';
 import { deferred, never } from '../src/waiting.ts';
 import { newUser, startElement, startRegistrar } from './world.ts';
 import type { ElementOptions } from './world.ts';
@@ -171,23 +171,24 @@ test.each([
   },
 );
 
-test.each(['disconnect', 'failover'] as const)(
-  "a '%s' listener that is attached during the server's close takes the queue back",
-  async (event) => {
-    const { session, served } = await startPool({ serve: () => never() });
-    const received = vi.spyOn(served.handler, 'onMessage');
-    const countOf = (protocol: number) =>
-      received.mock.calls.filter(([message]) => message.payloadProtocolId === protocol).length;
-    const reader = served[Symbol.asyncIterator]();
-    for (const text of 'abc') await session.send(text);
-    await Promise.all([reader.next(), until(() => countOf(0) === 3)]);
-    received.mockClear();
-    void served.close();
-    await until(() => countOf(PayloadProtocol.asap) === 1);
-    const left = once(session, event);
-    await until(() => countOf(PayloadProtocol.asap) === 2);
-    served.finishClose();
-    expect(await left).toMatchObject([{ undelivered: { length: 2 } }]);
-    expect(await reader.next()).toEqual({ done: true, value: undefined });
-  },
-);
+test.each<[string, (session: Session) => Promise<unknown[]>]>([
+  ["a new 'disconnect' listener", (session) => once(session, 'disconnect')],
+  ["a new 'failover' listener", (session) => once(session, 'failover')],
+  ["the client's close", async (session) => [await session.close()]],
+])("during the server's close, %s takes the queue back", async (_, takeBack) => {
+  const { session, served } = await startPool({ serve: () => never() });
+  const received = vi.spyOn(served.handler, 'onMessage');
+  const countOf = (protocol: number) =>
+    received.mock.calls.filter(([message]) => message.payloadProtocolId === protocol).length;
+  const reader = served[Symbol.asyncIterator]();
+  for (const text of 'abc') await session.send(text);
+  await Promise.all([reader.next(), until(() => countOf(0) === 3)]);
+  received.mockClear();
+  void served.close();
+  await until(() => countOf(PayloadProtocol.asap) === 1);
+  const left = takeBack(session);
+  await until(() => countOf(PayloadProtocol.asap) === 2);
+  served.finishClose();
+  expect(await left).toMatchObject([{ undelivered: { length: 2 } }]);
+  expect(await reader.next()).toEqual({ done: true, value: undefined });
+});

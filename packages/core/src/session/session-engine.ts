@@ -218,6 +218,7 @@ export class SessionEngine {
       this.#endWithoutElement('closed');
       return;
     }
+    if (this.#discardsUndelivered) link.reclaimUnread(); // the result will list them
     this.#phase = 'closing';
     this.#watchdog.stop();
     const { association } = link.connection;
