@@ -1,5 +1,5 @@
 import { limitedLog } from '@rserpool/transport';
-import { idText } from '@rserpool/wire';
+import { idText, printable } from '@rserpool/wire';
 import { logLine } from 'rserpool';
 import type { Log } from 'rserpool';
 import { lossyStream } from './output/lossy-stream.ts';
@@ -24,8 +24,10 @@ export function stderrLog(level: (typeof logLevels)[number]): Log {
   });
 }
 
+/** Fields may come from the network, so control characters are escaped. A stack trace keeps its lines. */
 function readableLine(...[level, event, fields = {}]: Parameters<Log>): string {
-  return `${new Date().toTimeString().slice(0, 8)} ${level.padEnd(5)} ${logLine(event, fields)}`;
+  const text = logLine(event, fields).split('\n').map(printable).join('\n');
+  return `${new Date().toTimeString().slice(0, 8)} ${level.padEnd(5)} ${text}`;
 }
 
 function jsonLine(...[level, event, fields]: Parameters<Log>): string {

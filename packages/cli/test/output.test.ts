@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { poolHandleFromBytes } from '@rserpool/wire';
-import { jsonText, streamOutput } from '../src/output/output.ts';
+import { jsonText, streamOutput, tableText } from '../src/output/output.ts';
 
 describe('JSON', () => {
   test.each([
@@ -51,6 +51,26 @@ describe('output', () => {
     );
     expect(stream.text).toBe(
       ['hello', '{"n":"1"}', 'pool      n', 'EchoPool  3', 'P         12', ''].join('\n'),
+    );
+  });
+
+  test('control characters reach no terminal', () => {
+    const stream = new FakeStream();
+    const output = streamOutput(stream);
+    const text = '\u001b[2J\u009b\r\n';
+    output.table(['call', 'n'], [[text, '1']]);
+    output.json(text);
+    expect(stream.text.split('\n')).toEqual([
+      'call                       n',
+      String.raw`\u{1b}[2J\u{9b}\u{d}\u{a}  1`,
+      String.raw`"\u001b[2J\u009b\r\n"`,
+      '',
+    ]);
+  });
+
+  test('a table aligns wide characters and short rows', () => {
+    expect(tableText(['a', 'b'], [['東京', '1'], ['e\u0301', '2'], ['x']])).toBe(
+      'a     b\n東京  1\ne\u0301     2\nx',
     );
   });
 

@@ -1,5 +1,6 @@
 import { jsonText } from '@rserpool/pool/internal';
-import Table from 'cli-table3';
+import { printable } from '@rserpool/wire';
+import stringWidth from 'string-width';
 
 export { jsonText };
 
@@ -33,7 +34,7 @@ export function streamOutput(stream: OutputStream): Output {
   };
   return {
     line,
-    json: (value) => line(jsonText(value)),
+    json: (value) => line(escapeControls(jsonText(value))),
     table: (head, rows) => line(tableText(head, rows)),
     flushed: (stop) =>
       new Promise((resolve) => {
@@ -49,31 +50,21 @@ export function streamOutput(stream: OutputStream): Output {
   };
 }
 
-const noFrame = { top: '', bottom: '', left: '', right: '', mid: '' };
+/** JSON escapes only the control characters below 0x20, but terminals also obey those from 0x7f to 0x9f. The value stays the same. */
+function escapeControls(json: string): string {
+  return json.replaceAll(/\p{Cc}/gu, (control) => `\\u00${control.charCodeAt(0).toString(16)}`);
+}
 
-/** Aligned columns without borders, which are easy to read and to parse. */
+/** Aligned columns without borders, which are easy to read and to parse. Cells may come from the network, so control characters are escaped. */
 export function tableText(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  const table = new Table({
-    head: [...head],
-    style: { head: [], border: [], 'padding-left': 0, 'padding-right': 2 },
-    chars: {
-      ...noFrame,
-      'top-mid': '',
-      'top-left': '',
-      'top-right': '',
-      'bottom-mid': '',
-      'bottom-left': '',
-      'bottom-right': '',
-      'left-mid': '',
-      'mid-mid': '',
-      'right-mid': '',
-      middle: '',
-    },
-  });
-  for (const row of rows) table.push([...row]);
-  return table
-    .toString()
-    .split('\n')
-    .map((row) => row.trimEnd())
+  const lines = [head, ...rows].map((row) =>
+    row.map(printable).map((text) => ({ text, width: stringWidth(text) })),
+  );
+  const widths: number[] = [];
+  for (const cells of lines)
+    for (const [column, { width }] of cells.entries()) widths[column] = Math.max(widths[column] ?? 0, width);
+  return lines
+    .map((cells) => cells.map(({ text, width }, column) => text + ' '.repeat((widths[column] ?? 0) - width)))
+    .map((cells) => cells.join('  ').trimEnd())
     .join('\n');
 }
