@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream';
 import { describe, expect, test } from 'vitest';
 import { fill, fillCommand } from '../src/jobs/command-template.ts';
+import { templateChecks } from '../src/jobs/template-checks.ts';
 import { jobLogHeader, jobLogLine, remainingJobs } from '../src/jobs/job-log.ts';
 import { JobQueue, parseHalt } from '../src/jobs/job-queue.ts';
 import { checkResults, resultPaths, tableHeader, tableLine } from '../src/jobs/job-results.ts';
@@ -200,4 +201,10 @@ test('a stream is cut at line ends into blocks of at most the size, unless a lin
     expect(await cut('abcdefghijk', 4, partBytes)).toEqual(['abcdefghijk']);
     expect(await cut('', 4, partBytes)).toEqual([]);
   }
+});
+
+test('a command that is too long is rejected before it is scanned', () => {
+  const check = templateChecks({ command: 'echo "{}" "{}"', inputs: [], returns: [] }, [], () => undefined);
+  expect(() => check(values('$(x)'))).toThrow('the shell would take a value for code');
+  expect(() => check(values('$(x)'.repeat(20_000)))).toThrow('the command of job 7 is too long');
 });

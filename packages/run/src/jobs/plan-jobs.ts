@@ -19,13 +19,19 @@ export interface JobTemplate extends FillOptions {
 /** Linux takes no longer argument, and the shell gets the command as one. */
 export const maxCommandBytes = 131_071;
 
-/** @throws Error if a file has no place in the folder that a job has, or no shell could get the command */
-export function planJob(template: JobTemplate, row: JobValues): Job {
+/** @throws Error if no shell could get the command */
+export function checkedCommand(template: JobTemplate, row: JobValues): string {
   const command = fillCommand(template.command, row, template);
   if (Buffer.byteLength(command) > maxCommandBytes)
     throw new Error(
       `the command of job ${row.seq} is too long: at most ${maxCommandBytes} bytes. Send long values as files, or with --pipe`,
     );
+  return command;
+}
+
+/** @throws Error if a file has no place in the folder that a job has, or no shell could get the command */
+export function planJob(template: JobTemplate, row: JobValues): Job {
+  const command = checkedCommand(template, row);
   const inputs = template.inputs.flatMap((text) => pathsOf(text, template, row)).map(checkedInput);
   const returns = template.returns.flatMap((text) => pathsOf(text, template, row));
   for (const path of returns) if (!isBesideAny(path, inputs)) checkedPath(path);

@@ -1,5 +1,6 @@
 import { fillCommand, placeholdersIn } from './command-template.ts';
 import type { JobValues, Placeholder } from './command-template.ts';
+import { checkedCommand } from './plan-jobs.ts';
 import type { JobTemplate } from './plan-jobs.ts';
 import { checkValuesStayText } from './value-check.ts';
 
@@ -37,7 +38,9 @@ export function templateChecks(
           throw new Error(problem);
         tell(problem);
       }
-    if (words === undefined) checkValuesStayText((quote) => fillCommand(command, job, template, quote));
+    if (words !== undefined) return;
+    checkedCommand(template, job); // the scanner needs much memory for each character
+    checkValuesStayText((quote) => fillCommand(command, job, template, quote));
   };
 }
 
