@@ -14,7 +14,7 @@ export async function slurm(program: string, ...args: readonly string[]): Promis
   return stdout.trim();
 }
 
-/** Jobs of the partition `urgent` preempt those of `normal`. Control groups are left alone, because they belong to the host. */
+/** Jobs of the partition `urgent` preempt all others. Control groups are left alone, because they belong to the host. */
 const configuration = (folder: string, nodes: readonly string[]): string => `
 ClusterName=test
 SlurmctldHost=localhost(127.0.0.1)
@@ -41,6 +41,7 @@ PreemptType=preempt/partition_prio
 PreemptMode=CANCEL
 ${nodes.map((name, index) => `NodeName=${name} NodeAddr=127.0.0.1 Port=${7000 + index} CPUs=${nodeCpus} RealMemory=4000`).join('\n')}
 PartitionName=normal Nodes=ALL Default=YES PriorityTier=1
+PartitionName=grace Nodes=ALL PriorityTier=1 GraceTime=20
 PartitionName=urgent Nodes=ALL PriorityTier=2 PreemptMode=OFF
 `;
 

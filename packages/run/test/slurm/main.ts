@@ -1,9 +1,10 @@
 // The scenarios of the script `run`. They run side by side, each on its own node.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
+import { until } from '@rserpool/testkit/until';
 import { nodeCpus, slurm, startCluster } from './cluster.ts';
 import { Site } from './site.ts';
 
@@ -22,9 +23,24 @@ async function endMachines(site: Site, end: () => Promise<unknown>): Promise<voi
   await site.assertWholeResults(run);
 }
 
+function preempt(site: Site, ...command: readonly string[]): Promise<string> {
+  return slurm('srun', '-p', 'urgent', '-w', site.node, '-c', `${nodeCpus}`, ...command);
+}
+
 const scenarios: Readonly<Record<string, (site: Site) => Promise<void>>> = {
-  preemption: (site) =>
-    endMachines(site, () => slurm('srun', '-p', 'urgent', '-w', site.node, '-c', `${nodeCpus}`, 'true')),
+  preemption: (site) => endMachines(site, () => preempt(site, 'true')),
+
+  // Slurm signals job steps at once, and the machine only when the grace time is over.
+  async gracetime(site) {
+    const job = `srun sh job.sh ${site.folder} {}`;
+    const files = ['--basefile', 'job.sh', '--basefile', 'input'];
+    const run = site.run(`-p grace -c ${nodeCpus}`, ['--retries', '2', ...files, job, ':::', 'dies']);
+    const attempts = join(site.folder, 'attempts-dies');
+    await until(() => existsSync(attempts));
+    await preempt(site, 'touch', join(site.folder, 'go'));
+    const { code, stdout, stderr } = await run.end();
+    assert.deepEqual({ code, stdout }, { code: 0, stdout: 'whole' }, stderr);
+  },
 
   scancel: (site) => endMachines(site, async () => slurm('scancel', await site.allocations())),
 
