@@ -25,7 +25,7 @@ export function stderrLog(level: (typeof logLevels)[number]): Log {
 }
 
 /** Fields may come from the network, so control characters are escaped. A stack trace keeps its lines. */
-function readableLine(...[level, event, fields = {}]: Parameters<Log>): string {
+export function readableLine(...[level, event, fields = {}]: Parameters<Log>): string {
   const text = logLine(event, fields).split('\n').map(printable).join('\n');
   return `${new Date().toTimeString().slice(0, 8)} ${level.padEnd(5)} ${text}`;
 }
