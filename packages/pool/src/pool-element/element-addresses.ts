@@ -11,7 +11,6 @@ import type { Network } from '../network/network.ts';
 import type { Given } from '../options/check-options.ts';
 import { fixedPort } from '../options/environment.ts';
 import type { PoolElementOptions } from './pool-element-options.ts';
-import { sourceAddressTo } from './port-probe.ts';
 
 /** An endpoint of this machine that has not answered after this time counts as closed. */
 const localAnswerMs = 1_000;
@@ -25,17 +24,14 @@ export async function listenAddressFor(registrars: readonly Place[]): Promise<Ip
   const elsewhere = addresses.find((address) => !isLoopback(address));
   const isIpv6 = (elsewhere ?? addresses[0])?.includes(':') === true;
   if (addresses.length > 0 && elsewhere === undefined) return isIpv6 ? '::1' : '127.0.0.1';
-  return isIpv6 || (await needsIpv6(addresses)) ? '::' : '0.0.0.0';
+  return isIpv6 || needsIpv6(addresses) ? '::' : '0.0.0.0';
 }
 
-/** Whether this host reaches the registrars at these addresses only over IPv6. For an unknown name, the host's own addresses decide. */
-async function needsIpv6(registrars: readonly IpAddress[]): Promise<boolean> {
+/** Whether this host has only IPv6, and a registrar may have it too. A wildcard stands for a name that is still unknown. */
+function needsIpv6(registrars: readonly IpAddress[]): boolean {
   if (!registrars.some((address) => isWildcard(address) || address.includes(':'))) return false;
-  const found = registrars.map(async (address) =>
-    isWildcard(address) ? addressesFor('::') : ((await sourceAddressTo(address)) ?? []),
-  );
-  const sources = (await Promise.all(found)).flat().filter((address) => !isLoopback(address));
-  return sources.length > 0 && sources.every((address) => address.includes(':'));
+  const own = addressesFor('::').filter((address) => !isLoopback(address));
+  return own.length > 0 && own.every((address) => address.includes(':'));
 }
 
 /**

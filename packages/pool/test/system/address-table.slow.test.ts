@@ -11,7 +11,7 @@ type IpVersions = 'IPv4' | 'IPv6' | 'both';
 
 /** The host under test is 10.9.0.2 or fd09::2 to all others. It knows the first registrar as registrar.test. */
 interface Row {
-  readonly host: IpVersions | 'behind NAT';
+  readonly host: IpVersions | 'without an IPv4 route' | 'behind NAT';
   /** The records of registrar.test. */
   readonly name: IpVersions;
   readonly isNameLate?: true;
@@ -34,6 +34,7 @@ const rows: readonly Row[] = [
   { host: 'both', name: 'both', server: ipv4 },
   { host: 'both', name: 'both', drops: 'ipv6', server: ipv4 },
   { host: 'both', name: 'both', drops: 'ipv4', server: onlyOverIpv6 },
+  { host: 'without an IPv4 route', name: 'both', server: onlyOverIpv6 },
   { host: 'IPv4', name: 'IPv4', isNameLate: true, server: ipv4 },
   { host: 'IPv6', name: 'both', isNameLate: true, server: ipv6 },
   { host: 'both', name: 'both', isNameLate: true, server: ipv4 },
@@ -92,6 +93,7 @@ function buildNetwork(row: Row) {
   const host = row.host === 'behind NAT' ? hostBehind(second, lan, row) : second;
   if (row.host === 'IPv4') host.ip('-6', 'address', 'flush', 'dev', 'eth0');
   if (row.host === 'IPv6') host.ip('-4', 'address', 'flush', 'dev', 'eth0');
+  if (row.host === 'without an IPv4 route') host.ip('route', 'add', 'unreachable', first.address);
   if (row.drops !== undefined)
     first.exec(
       'nft',
