@@ -5,7 +5,7 @@ import type { RegistrarUserHost } from './registrar-hunt-options.ts';
 
 /**
  * Checks registrars that the home registrar lists as doubtful. To the home registrar, a firewall that
- * rejects packets looks like a killed peer. So a registrar that still accepts this client's connection stays known.
+ * rejects packets looks like a killed peer. So a registrar that still accepts this client's connection does not retire.
  */
 export class DoubtfulRegistrars {
   readonly #host: RegistrarUserHost;

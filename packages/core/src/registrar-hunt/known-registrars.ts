@@ -11,6 +11,8 @@ interface AnnouncedRegistrar {
   expiresAtMs: number;
   /** The home registrar used to list it, but no longer does: it is probably gone. */
   isUnlisted: boolean;
+  /** Set once it is listed as doubtful: the time from which it counts as retired. */
+  retiresAtMs?: number | undefined;
 }
 
 /**
@@ -62,6 +64,7 @@ export class KnownRegistrars {
       if (known !== undefined) {
         known.expiresAtMs = Math.max(known.expiresAtMs, expiresAtMs);
         known.isUnlisted = false;
+        known.retiresAtMs = undefined;
       } else if (this.#announced.size < this.#maxAnnounced) {
         this.#announced.set(key, { transport, expiresAtMs, isUnlisted: false });
         news = true;
@@ -72,26 +75,41 @@ export class KnownRegistrars {
 
   /**
    * Handles the home registrar's list of all registrars. Listed registrars stay known until a newer list leaves them
-   * out, because later there may be no registrar to ask. Those that are left out stay for a limited time.
+   * out, because later there may be no registrar to ask. Those that are left out stay for a limited time. A list with
+   * doubtful registrars removes no others, since it may come from a registrar that is cut off.
    * @param home stays known by the addresses that reached it
-   * @returns the registrars of the previous list that this one leaves out
+   * @returns the known registrars that are doubtful for the first time
    */
-  listed(transports: readonly MessageTransport[], home: MessageTransport): MessageTransport[] {
+  listed({ transports, doubtfulCount = 0 }: ServerAnnounce, home: MessageTransport): MessageTransport[] {
+    const certain = transports.slice(0, Math.max(0, transports.length - doubtfulCount));
+    const doubtful = transports.slice(certain.length);
     const lastMs = this.#host.nowMs() + this.#listedLifeMs;
-    // Behind NAT, the home registrar may list itself only by its private address.
-    const homeKey = transportKey(home);
-    const previous = [...this.#announced].filter(
-      ([key, { expiresAtMs }]) => expiresAtMs === Infinity && key !== homeKey,
-    );
-    for (const [, known] of previous) {
-      known.expiresAtMs = lastMs;
+    const newlyDoubtful: MessageTransport[] = [];
+    for (const [key, known] of this.#announced) {
+      // Behind NAT, the home registrar may list itself only by its private address.
+      if (known.expiresAtMs !== Infinity || key === transportKey(home)) continue;
       known.isUnlisted = true;
+      if (doubtful.length === 0) known.expiresAtMs = lastMs;
+      else if (
+        known.retiresAtMs === undefined &&
+        doubtful.some((one) => sameEndpoint(one, known.transport))
+      ) {
+        known.retiresAtMs = lastMs;
+        newlyDoubtful.push(known.transport);
+      }
     }
-    for (const listed of transports)
+    for (const listed of certain)
       this.keep(sameEndpoint(listed, home) ? { ...home, use: listed.use } : listed);
-    return previous.flatMap(([key, { transport }]) =>
-      this.#announced.get(key)?.isUnlisted === true ? transport : [],
-    );
+    return newlyDoubtful;
+  }
+
+  /**
+   * Whether a registrar has ended so long ago that its address may belong to another installation. It may also return there, so it
+   * remains the last resort of a hunt.
+   */
+  isRetired(key: string): boolean {
+    const retiresAtMs = this.#announced.get(key)?.retiresAtMs ?? Infinity;
+    return retiresAtMs <= this.#host.nowMs() && !this.#isConfigured(key);
   }
 
   /** Remembers a registrar until a list leaves it out. */
@@ -114,10 +132,12 @@ export class KnownRegistrars {
     return this.#names.some(({ isPending }) => isPending);
   }
 
+  get hasUnlisted(): boolean {
+    return [...this.#announced.values()].some(({ isUnlisted }) => isUnlisted);
+  }
+
   has(key: string): boolean {
-    return (
-      this.#announced.has(key) || this.#configuredNow().some((transport) => transportKey(transport) === key)
-    );
+    return this.#announced.has(key) || this.#isConfigured(key);
   }
 
   /** Whether a known registrar has one of these addresses, with any port. */
@@ -147,6 +167,10 @@ export class KnownRegistrars {
         if (entry !== undefined) all.set(entry[0], entry[1]);
     }
     return all;
+  }
+
+  #isConfigured(key: string): boolean {
+    return this.#configuredNow().some((transport) => transportKey(transport) === key);
   }
 
   #configuredNow(): readonly MessageTransport[] {

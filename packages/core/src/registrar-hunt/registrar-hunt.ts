@@ -2,7 +2,7 @@ import type { AsapMessage, MessageTransport, ServerAnnounce } from '@rserpool/wi
 import { denialIn, scopeConflict } from '../access/denial.ts';
 import type { Channel, ChannelHandler, DownReason } from '../port/channel.ts';
 import type { Timer } from '../port/host.ts';
-import { sameEndpoint, shareAddress } from '../port/addresses.ts';
+import { sameEndpoint, shareAddress, transportKey } from '../port/addresses.ts';
 import { backOffMs, withJitterMs } from '../timer/back-off.ts';
 import { HeadStart } from './head-start.ts';
 import { KnownRegistrars } from './known-registrars.ts';
@@ -86,7 +86,8 @@ export class RegistrarHunt {
     this.#doubtful = new DoubtfulRegistrars(host, this.#known);
     // After a timeout all are equal, or silent preferred registrars could fill every round.
     const prefers = (registrar: MessageTransport): boolean =>
-      this.#timedOutRounds > 0 || events.prefers?.(registrar) !== false;
+      this.#timedOutRounds > 0 ||
+      (events.prefers?.(registrar) !== false && !this.#known.isRetired(transportKey(registrar)));
     this.#headStart = new HeadStart(host, prefers, () => this.#fillAttempts());
     if (!this.#options.nearestRegistrar) return;
     this.#nearest = new NearestRegistrar(host, {
@@ -110,12 +111,14 @@ export class RegistrarHunt {
     return this.#known.isLookingUp;
   }
 
-  /** The known registrars besides the home registrar, by key. There are none without a home, since the hunt then tries them all. */
+  /** The known registrars besides the home registrar and retired ones, by key. There are none without a home, since the hunt then tries them all. */
   others(): Map<string, MessageTransport> {
     const home = this.#home?.remote;
     const all = home === undefined ? [] : [...this.#known.inRandomOrder()];
     return new Map(
-      all.filter(([key, other]) => key !== this.#homeKey && !(home && sameEndpoint(other, home))),
+      all
+        .filter(([key]) => !this.#known.isRetired(key))
+        .filter(([key, other]) => key !== this.#homeKey && !(home && sameEndpoint(other, home))),
     );
   }
 
@@ -365,15 +368,11 @@ export class RegistrarHunt {
     if (channel === this.#home || this.#accepted.has(channel)) this.#events.onMessage(message, channel);
   }
 
-  #onList({ transports, doubtfulCount = 0 }: ServerAnnounce, home: MessageTransport): void {
-    this.#host.log('debug', 'registrars listed', { registrars: transports });
-    const certainCount = Math.max(0, transports.length - doubtfulCount);
-    const omitted = this.#known.listed(transports.slice(0, certainCount), home);
+  #onList(list: ServerAnnounce, home: MessageTransport): void {
+    this.#host.log('debug', 'registrars listed', { registrars: list.transports });
+    for (const doubtful of this.#known.listed(list, home)) this.#doubtful.check(doubtful);
     this.#nearest?.onRegistrarsChanged();
-    if (omitted.length === 0) return;
-    const doubtful = transports.slice(certainCount);
-    for (const known of omitted)
-      if (doubtful.some((one) => sameEndpoint(one, known))) this.#doubtful.check(known);
+    if (!this.#known.hasUnlisted) return;
     this.#lookupTimer?.cancel();
     this.#lookupTimer = this.#host.setTimer(this.#options.listedLifeMs, () => this.lookUpNames());
   }

@@ -79,6 +79,16 @@ describe.each(['stopped', 'killed'] as const)('after a registrar was %s', (how) 
     expect(findsServer(world, user)).toBe(false);
   });
 
+  it('a client finds it again if it returns as the only registrar', () => {
+    const { world, user } = startPool(2);
+    retire(world, 'r2', how);
+    world.clock.runFor(forgottenMs);
+    retire(world, 'r1', how);
+    world.registrar('r2', 99);
+    startServerAt(world, 'r2');
+    expect(findsServer(world, user)).toBe(true);
+  });
+
   it('a client still asks a third registrar that is cut off', () => {
     const { world, user } = startPool(3);
     isolate(world, 'r3');

@@ -45,7 +45,7 @@ export interface ServerAnnounce {
   /** N bit: the transports are those of all registrars, for a client that asked for them. */
   readonly listsRegistrars?: boolean;
   /**
-   * With the N bit: how many of the last transports, up to 63, belong to registrars that were probably killed, but may only be behind
+   * With the N bit: how many of the last transports, up to 63, belong to registrars that have probably ended, but may only be behind
    * a firewall. Older clients ignore the count, and keep them.
    */
   readonly doubtfulCount?: number;

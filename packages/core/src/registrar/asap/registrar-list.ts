@@ -14,18 +14,13 @@ const maxListedTransports = 32;
 /** Collects registrars that start at about the same time into one message. */
 const listDelayMs = 500;
 const listsPerSlice = 200;
+/** For this long, new clients of a lone registrar hear of a peer's end, since they may come from it. Older releases learn its address that way. */
+const recentEndMs = 60_000;
 
 interface DroppedPeer {
   readonly peer: Peer;
   readonly absence: Absence;
   readonly atMs: number;
-}
-
-interface ListOptions {
-  /** The list tells of a peer's end. Otherwise a registrar that is alone sends none, since it may be cut off. */
-  readonly isRemoval: boolean;
-  /** Peers that the client is to check itself. */
-  readonly doubtful?: readonly Peer[];
 }
 
 /**
@@ -36,7 +31,7 @@ interface ListOptions {
  */
 export class RegistrarList {
   readonly #core: RegistrarCore;
-  /** The clients that want lists, and since when. */
+  /** The clients that want lists, each with the time from which it may know dropped peers. */
   readonly #readers = new Map<AsapLink, number>();
   /** The peers that were dropped since a registrar was last added. */
   #dropped: DroppedPeer[] = [];
@@ -51,12 +46,10 @@ export class RegistrarList {
   /** The client wants the list now and whenever it changes. */
   add(link: AsapLink): void {
     if (this.#readers.has(link)) return;
-    this.#readers.set(link, this.#core.host.nowMs());
-    const haveAllStopped =
-      this.#dropped.length > 0 &&
-      this.#dropped.every(({ absence }) => absence === 'stopped') &&
-      this.#peers().every(isActive);
-    this.#send(link, this.#peers().filter(isActive), { isRemoval: haveAllStopped });
+    const isAlone = !this.#peers().some(isActive);
+    const sinceMs = this.#core.host.nowMs() - (isAlone ? recentEndMs : 0);
+    this.#readers.set(link, sinceMs);
+    this.#sendUpdate(link);
   }
 
   /** A registrar is new, or has a new address. */
@@ -102,19 +95,19 @@ export class RegistrarList {
     if (this.#due.size > 0) this.#alarm.set(0, () => this.#sendDue());
   }
 
-  /** A list that removes a registrar keeps the silent ones that the client may know. */
+  /** A list that tells of a registrar's end keeps the silent ones that the client may know. */
   #sendUpdate(link: AsapLink): void {
     const sinceMs = this.#readers.get(link) ?? 0;
     const dropped = (wanted: Absence): Peer[] =>
       this.#dropped.flatMap(({ peer, absence, atMs }) => (absence === wanted && atMs >= sinceMs ? peer : []));
     const doubtful = dropped('doubtful');
-    const isRemoval = doubtful.length > 0 || dropped('stopped').length > 0;
-    const peers = isRemoval ? [...this.#peers(), ...dropped('silent')] : this.#peers().filter(isActive);
-    this.#send(link, peers, { isRemoval, doubtful });
+    const peers =
+      doubtful.length > 0 ? [...this.#peers(), ...dropped('silent')] : this.#peers().filter(isActive);
+    this.#send(link, peers, doubtful);
   }
 
   /** Lists only transports with the protocol that the client uses here: it may not support the other one. */
-  #send(link: AsapLink, peers: readonly Peer[], { isRemoval, doubtful = [] }: ListOptions): void {
+  #send(link: AsapLink, peers: readonly Peer[], doubtful: readonly Peer[]): void {
     const core = this.#core;
     const { host, id, settings } = core;
     const { local, remote } = link.channel;
@@ -133,12 +126,13 @@ export class RegistrarList {
     const transportsOf = (peer: Peer): MessageTransport[] =>
       usable(peer.asapTransports, machineOfPeer(core, peer));
     const others = peers.flatMap(transportsOf);
-    if (others.length === 0 && !isRemoval) return;
+    const doubted = doubtful.flatMap(transportsOf);
+    if (others.length + doubted.length === 0) return;
     const own = usable(
       settings.asapTransports.map((transport) => reachableTransport(transport, local, host)),
       'here',
     );
-    const transports = [...own, ...others, ...doubtful.flatMap(transportsOf)].slice(0, maxListedTransports);
+    const transports = [...own, ...others, ...doubted].slice(0, maxListedTransports);
     const doubtfulCount = transports.length - own.length - others.length;
     link.send({
       type: 'server-announce',

@@ -15,11 +15,10 @@ export type PeerState = 'active' | 'suspect' | 'target' | 'inactive';
 /**
  * Why a peer is no longer heard:
  *
- * - `stopped`: it has shut down;
- * - `doubtful`: it was probably killed, but a firewall can give the same signs;
+ * - `doubtful`: it has probably stopped or was killed, but a firewall can give the same signs;
  * - `silent`: its host is down or cut off.
  */
-export type Absence = 'stopped' | 'doubtful' | 'silent';
+export type Absence = 'doubtful' | 'silent';
 
 /** An entry of the peer list (RFC 5353 section 3.4). */
 export class Peer {
@@ -44,8 +43,8 @@ export class Peer {
   /** The delay to the peer that its elements' distances were last calculated with; undefined until it is measured. */
   delayMs: number | undefined;
   readonly #core: RegistrarCore;
-  /** How associations with the peer have ended since it was last heard. */
-  readonly #endings = new Set<DownReason | 'refused'>();
+  /** What the ends of associations have shown since the peer was last heard. */
+  #absence: Absence = 'silent';
 
   constructor(core: RegistrarCore, id: number) {
     this.#core = core;
@@ -56,21 +55,16 @@ export class Peer {
 
   heard(): void {
     this.lastHeardMs = this.#core.host.nowMs();
-    if (this.#endings.size > 0) this.#endings.clear();
+    this.#absence = 'silent';
   }
 
   linkEnded({ channel, denial, isBound }: EnrpLink, reason: DownReason): void {
-    if (channel.wasRefused === true) this.#endings.add('refused');
-    else if (isBound && denial === undefined) this.#endings.add(reason);
+    const hasEndedIt = isBound && denial === undefined && (reason === 'closed' || reason === 'aborted');
+    if (hasEndedIt || channel.wasRefused === true) this.#absence = 'doubtful';
   }
 
   get absence(): Absence {
-    const isRefused =
-      this.#endings.has('refused') || this.links.some(({ channel }) => channel.wasRefused === true);
-    // A registrar that stops does not wait for SCTP's shutdown, so its associations are aborted.
-    const wasAborted = this.#endings.has('aborted');
-    if (this.#endings.has('closed') || (wasAborted && isRefused)) return 'stopped';
-    return wasAborted || isRefused ? 'doubtful' : 'silent';
+    return this.links.some(({ channel }) => channel.wasRefused === true) ? 'doubtful' : this.#absence;
   }
 
   /**
