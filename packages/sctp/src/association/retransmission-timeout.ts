@@ -62,8 +62,11 @@ export class RetransmissionTimeout {
     this.#timeoutMs = bounded(2 * this.#timeoutMs, parameters);
   }
 
-  /** The path answers, so the timeout must cover its round trip. A backoff stays until the next measurement (Karn's algorithm). */
-  coverRoundTrip(parameters: ProtocolParameters): void {
+  /**
+   * The path answers, so the timeout must cover its round trip. A backoff stays until the next measurement (Karn's algorithm).
+   * @param _peerHasDuplicates ignored; extensions for earlier releases may pass it
+   */
+  answered(parameters: ProtocolParameters, _peerHasDuplicates?: boolean): void {
     this.#timeoutMs = Math.max(this.#timeoutMs, this.#neededMs(parameters));
   }
 
