@@ -247,7 +247,8 @@ export function testInterruptedUpload(setting: Setting): void {
           );
           if (lostCount !== undefined) reported.push(`${lostCount} lost`);
         });
-        const moved = once(session, 'failover');
+        // If a packet of the handshake is lost, the first server can fail before the session has opened. There is no failover then.
+        const moved = serverCount > 1 ? undefined : once(session, 'failover');
         const [withMessage, nextStream] = [bufferReuser(plan.sizes), streamsInTurn(plan.streamIds)];
         for (const number of plan.sizes.keys())
           await withMessage(number, (data) => session.send(data, nextStream()));
