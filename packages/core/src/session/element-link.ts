@@ -73,6 +73,7 @@ export class ElementLink {
 
   sayHello(hello: SessionHello): void {
     this.#hello = hello;
+    if (hello.wantsReceipts) this.#sent.onHello();
     this.#sender.setGreeting(() => this.control.encode(noticeMessage(hello)));
     this.#sender.greet();
   }

@@ -38,7 +38,8 @@ export class SentMessages {
   /** By stream, the number of messages before the first kept one. */
   readonly #releasedCounts = new Map<number, number>();
   #readCounts: ReadonlyMap<number, number> = new Map();
-  #sendsReceipts = false;
+  /** 'requested' until the element's welcome, which may be lost and retransmitted. Older elements never send one. */
+  #receipts: 'none' | 'requested' | 'promised' = 'none';
   #isAnswered = false;
 
   constructor(association: Association, limits: QueueLimits) {
@@ -62,8 +63,12 @@ export class SentMessages {
     this.#release();
   }
 
+  onHello(): void {
+    this.#receipts = 'requested';
+  }
+
   onWelcome(): void {
-    this.#sendsReceipts = true;
+    this.#receipts = 'promised';
   }
 
   onAnswer(): void {
@@ -96,9 +101,12 @@ export class SentMessages {
   }
 
   #mayRelease(first: Message): boolean {
-    if (!this.#sendsReceipts) return this.#isAnswered || this.#exceeds(maxUnansweredBytes);
-    if (!this.#isFirstRead(first, this.#readCounts)) return this.#exceeds(maxUnreadBytes);
     const isIncomplete = this.#releasedCounts.size > 0;
+    if (this.#receipts !== 'promised') {
+      const awaitsWelcome = this.#receipts === 'requested' && !isIncomplete;
+      return this.#isAnswered || this.#exceeds(awaitsWelcome ? maxUnreadBytes : maxUnansweredBytes);
+    }
+    if (!this.#isFirstRead(first, this.#readCounts)) return this.#exceeds(maxUnreadBytes);
     return this.#isAnswered || isIncomplete || this.#exceeds(maxUnansweredBytes);
   }
 

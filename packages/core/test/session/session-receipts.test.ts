@@ -85,6 +85,17 @@ describe('the messages that a session keeps', () => {
     const { messages, lostCount } = sent.takeUnread(new Map());
     expect([messages.length, lostCount]).toEqual([keptCount, 300 - keptCount]);
   });
+
+  it.each([
+    [160, 160],
+    [300, 10],
+  ])('of %i that were sent before any welcome are %i', (sentCount, keptCount) => {
+    const sent = new SentMessages(association, sessionDefaults);
+    sent.onHello();
+    for (let count = 0; count < sentCount; count++) sent.add(row);
+    const { messages, lostCount } = sent.takeUnread(new Map());
+    expect([messages.length, lostCount]).toEqual([keptCount, sentCount - keptCount]);
+  });
 });
 
 describe('a fence', () => {
