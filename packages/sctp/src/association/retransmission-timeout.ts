@@ -64,9 +64,10 @@ export class RetransmissionTimeout {
 
   /**
    * The path answers, so the timeout must cover its round trip. A backoff stays until the next measurement (Karn's algorithm).
-   * @param _peerHasDuplicates ignored; extensions for earlier releases may pass it
+   * @param peerHasDuplicates ignored; extensions for earlier releases may pass it
    */
-  answered(parameters: ProtocolParameters, _peerHasDuplicates?: boolean): void {
+  answered(parameters: ProtocolParameters, peerHasDuplicates?: boolean): void;
+  answered(parameters: ProtocolParameters): void {
     this.#timeoutMs = Math.max(this.#timeoutMs, this.#neededMs(parameters));
   }
 
