@@ -103,6 +103,12 @@ export class KnownRegistrars {
     return newlyDoubtful;
   }
 
+  /** Whether a registrar was listed as doubtful, and has neither answered nor been removed since. */
+  isDoubtful(key: string): boolean {
+    const known = this.#announced.get(key);
+    return known?.retiresAtMs !== undefined && known.expiresAtMs === Infinity;
+  }
+
   /**
    * Whether a registrar has ended so long ago that its address may belong to another installation. It may also return there, so it
    * remains the last resort of a hunt.

@@ -83,7 +83,7 @@ export class RegistrarHunt {
     this.#options = Object.assign({ scope: undefined }, registrarHuntDefaults, options); // V8 takes ten times as long for two spreads
     this.#events = events;
     this.#known = new KnownRegistrars(host, this.#options);
-    this.#doubtful = new DoubtfulRegistrars(host, this.#known);
+    this.#doubtful = new DoubtfulRegistrars(host, this.#known, this.#options.listedLifeMs);
     // After a timeout all are equal, or silent preferred registrars could fill every round.
     const prefers = (registrar: MessageTransport): boolean =>
       this.#timedOutRounds > 0 ||
@@ -135,7 +135,7 @@ export class RegistrarHunt {
   stop(): void {
     this.#endHunt();
     this.#nearest?.stop();
-    this.#doubtful.abortChecks();
+    this.#doubtful.stop();
     this.#lookupTimer?.cancel();
     this.#phase = 'stopped';
     const home = this.#home;

@@ -89,6 +89,17 @@ describe.each(['stopped', 'killed'] as const)('after a registrar was %s', (how) 
     expect(findsServer(world, user)).toBe(true);
   });
 
+  it('a client still asks it if it soon restarts, cut off from its peers', () => {
+    const { world, user } = startPool(2);
+    retire(world, 'r2', how);
+    world.clock.runFor(30_000);
+    isolate(world, 'r2');
+    world.registrar('r2', 99);
+    startServerAt(world, 'r2');
+    world.clock.runFor(forgottenMs);
+    expect(findsServer(world, user)).toBe(true);
+  });
+
   it('a client still asks a third registrar that is cut off', () => {
     const { world, user } = startPool(3);
     isolate(world, 'r3');
