@@ -13,7 +13,7 @@ export const partitionMutations: readonly Mutation[] = [
     name: 'sessions-are-no-last-resort',
     broken: 'a new session does not try the server of an open one, once the registrars have lost it',
     file: 'session/session-engine.ts',
-    from: '    this.#onDisconnected = selector.noteConnection?.(poolHandle, element.elementId, element.transport);\n',
+    from: '    this.#onDisconnected = this.#search.noteConnection(connection);\n',
     to: '',
   },
   {

@@ -3,6 +3,8 @@ export { runInContext } from './port/execution-context.ts';
 export type { ExecutionContext } from './port/execution-context.ts';
 export { ChangeBudget } from './session/change-budget.ts';
 export { ControlChannel } from './session/control-channel.ts';
+export { failureOfConnection, failureToConnect, refusal } from './session/element-failure.ts';
+export type { ElementFailure } from './session/element-failure.ts';
 export {
   concatenate,
   decodeHeader,

@@ -6,6 +6,7 @@ import {
   logWrongPool,
   noticeMessage,
   noticesOf,
+  refusal,
 } from '@rserpool/core/internal';
 import type { AsapError, AsapMessage, SessionHello } from '@rserpool/wire';
 import type { CallClientOptions } from './client-options.ts';
@@ -84,7 +85,7 @@ export class LinkControl {
     const [notice] = noticesOf(message);
     if (notice?.type === 'welcome' && this.#hello !== undefined && !isWantedElement(this.#hello, notice)) {
       logWrongPool(host, poolHandle, elementId, notice);
-      selector.reportFailure(poolHandle, elementId);
+      selector.reportFailure(poolHandle, elementId, refusal);
       this.#link.abort('rejected');
     } else if (isRejection(message)) this.#link.abort('rejected');
     else if (notice === undefined) this.#channel.ignore(message);

@@ -11,8 +11,8 @@ import type {
   SessionElement,
   Timer,
 } from '@rserpool/core';
-import { BusyMap, bulkBytes } from '@rserpool/core/internal';
-import type { BusyValues } from '@rserpool/core/internal';
+import { BusyMap, bulkBytes, failureOfConnection, failureToConnect } from '@rserpool/core/internal';
+import type { BusyValues, ElementFailure } from '@rserpool/core/internal';
 import { BulkReader, sendBulk, travelsAsBulk } from '../bulk-messages.ts';
 import { failureOf } from '../call-failures.ts';
 import { callMessage, probeId, readReply, sealMethod } from '../call-messages.ts';
@@ -122,6 +122,7 @@ export class ServerLink implements AssociationHandler {
   #dialect: ServerDialect | undefined;
   #leftFor: FailoverReason | undefined;
   #wasRefused = false;
+  #wasUp = false;
   /** By the number under which the server knows them. */
   readonly #sessions = new BusyMap<number, LinkedSession>();
   /** Calls that the server has to answer. The session of each is in `#sessions`. */
@@ -229,6 +230,17 @@ export class ServerLink implements AssociationHandler {
     return this.isReady && this.#calls.size === 0 && mayRepeat;
   }
 
+  get connection(): Pick<Association, 'isPeerOverdue'> {
+    return this.#association;
+  }
+
+  /** How its server has failed, if the link has ended for this reason. */
+  failureFor(reason: FailoverReason): ElementFailure {
+    const { silenceTimeoutMs, connectTimeoutMs = Infinity } = this.#options;
+    if (this.#wasUp) return failureOfConnection(this.#association, reason, silenceTimeoutMs);
+    return failureToConnect(this.#association, this.ageMs, this.ageMs >= connectTimeoutMs);
+  }
+
   /** If not, the sender is told when there is. */
   hasRoomFor(sender: Sender): boolean {
     if (this.isReady && !this.#isCongested) return true;
@@ -308,6 +320,7 @@ export class ServerLink implements AssociationHandler {
       ...(needsState && { needsState }),
     } as const;
     this.#phase = 'greeting';
+    this.#wasUp = true;
     this.#heardAtMs = host.nowMs();
     this.#timer?.cancel();
     this.#watch(silenceTimeoutMs);

@@ -45,7 +45,7 @@ export class ServerLinks {
   readonly #ofShared: LinkOwner = {
     onReady: (link) => {
       const { elementId } = link.element;
-      if (this.ranking?.avoided.has(elementId) === true) this.ranking.avoid(elementId, 0, false);
+      if (this.ranking?.avoided.has(elementId) === true) this.ranking.avoid(elementId, 0);
       this.#noteConnection(link);
       this.#observer.onReady(link);
     },
@@ -135,7 +135,8 @@ export class ServerLinks {
   #noteConnection(link: ServerLink): void {
     if (link.leftFor !== undefined || this.#notedConnections.has(link)) return;
     const { selector, poolHandle } = this.#options;
-    const onLeft = selector.noteConnection?.(poolHandle, link.element.elementId, link.element.transport);
+    const { elementId, transport } = link.element;
+    const onLeft = selector.noteConnection?.(poolHandle, elementId, transport, link.connection);
     if (onLeft !== undefined) this.#notedConnections.set(link, onLeft);
   }
 
@@ -144,7 +145,7 @@ export class ServerLinks {
     this.#notedConnections.delete(link);
     if (this.isClosed) return;
     const { elementId } = link.element;
-    if (!this.#noteFailure(link, reason)) this.ranking?.avoid(elementId, avoidLeftServerMs, false);
+    if (!this.#noteFailure(link, reason)) this.ranking?.avoid(elementId, avoidLeftServerMs);
     if (link.version > 0) this.#lastReadyAtMs = this.#options.host.nowMs();
     this.#options.host.log('info', 'failover', { elementId, reason, calls: link.openCalls });
     this.#usable.delete(elementId);
@@ -154,9 +155,10 @@ export class ServerLinks {
   }
 
   /** @returns whether the server has failed */
-  #noteFailure({ element: { elementId }, denial }: ServerLink, reason: FailoverReason): boolean {
-    if (this.isClosed || !suspicious.has(reason) || denial !== undefined) return false;
-    this.#options.selector.reportFailure(this.#options.poolHandle, elementId);
+  #noteFailure(link: ServerLink, reason: FailoverReason): boolean {
+    if (this.isClosed || !suspicious.has(reason) || link.denial !== undefined) return false;
+    const { elementId } = link.element;
+    this.#options.selector.reportFailure(this.#options.poolHandle, elementId, link.failureFor(reason));
     this.#reconnections.get(elementId)?.cancel();
     this.#reconnections.set(
       elementId,

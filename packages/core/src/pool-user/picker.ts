@@ -3,6 +3,9 @@ import type { PolicyDefinition, PolicyMember, PolicyOrder } from '../policies/po
 import type { PolicyRegistry } from '../policies/policy-registry.ts';
 import { isSamePolicy, hasSameValues, reportedDistanceMs } from '../policies/policy-values.ts';
 import type { Host } from '../port/host.ts';
+import type { ElementFailure } from '../session/element-failure.ts';
+import { SuspectHosts } from './suspect-hosts.ts';
+import type { ServerFailure } from './suspect-hosts.ts';
 
 /** A server that a {@link Picker} can pick. */
 export interface Candidate<Key> {
@@ -15,7 +18,7 @@ export interface Candidate<Key> {
   readonly isFallback: boolean;
   /** The registrar's newest word does not speak for it. */
   readonly isLastResort: boolean;
-  /** Where two servers with one of these addresses have failed, their machine is suspect. Empty to judge the server alone. */
+  /** Those of its host, for {@link SuspectHosts}. Empty to judge the server alone. */
   readonly addresses: readonly IpAddress[];
 }
 
@@ -26,6 +29,8 @@ const demerit = { fallback: 1, lastResort: 2, suspectMachine: 4, avoided: 8 } as
 const countLifeMs = 10_000;
 /** Only a server with less than about a thousandth of the pool's weight can be further away in a round. */
 const maxSkippedTurns = 1_000;
+/** While several servers have failed, their hosts are judged anew this often, since signs of life come and go. */
+const hostReviewMs = 250;
 
 interface Member<C> extends PolicyMember {
   candidate: C;
@@ -58,6 +63,7 @@ interface Tier<C> {
 export class Picker<Key, C extends Candidate<Key>> {
   /** The pool has a custom policy that was not given here, so own picks only take turns in the order of the list. */
   lacksPolicy = false;
+  readonly hosts = new SuspectHosts<Key>();
   readonly #host: Host;
   readonly #policies: PolicyRegistry;
   readonly #maxAvoided: number;
@@ -72,8 +78,11 @@ export class Picker<Key, C extends Candidate<Key>> {
   /** `#members` is in the order of an answer that no pick has followed yet. */
   #hasUnusedAnswer = false;
   /** The oldest first. Entries outlast membership, since an answer may list only a part of the pool. */
-  readonly #avoided = new Map<Key, { readonly untilMs: number; readonly addresses: readonly IpAddress[] }>();
-  /** The earliest end in `#avoided`. */
+  readonly #avoided = new Map<
+    Key,
+    { readonly untilMs: number; readonly failure: ServerFailure | undefined }
+  >();
+  /** The earliest end in `#avoided`, or the next review of the hosts. */
   #nextRankingMs = Infinity;
   #suspects: ReadonlySet<IpAddress> = new Set();
   #avoidedKeys: ReadonlySet<Key> = new Set();
@@ -167,11 +176,12 @@ export class Picker<Key, C extends Candidate<Key>> {
     return this.#avoidedKeys;
   }
 
-  /** Makes a server the last choice for a while; 0 ends that. @param hasFailed false if nothing speaks against its machine */
-  avoid(key: Key, forMs: number, hasFailed = true): void {
+  /** Makes a server the last choice for a while; 0 ends that. @param failure if given, it may count against the server's host */
+  avoid(key: Key, forMs: number, failure?: ElementFailure): void {
     this.#avoided.delete(key);
-    const addresses = (hasFailed ? this.#members.get(key)?.candidate.addresses : undefined) ?? [];
-    this.#avoided.set(key, { untilMs: this.#host.nowMs() + forMs, addresses });
+    const addresses = this.#members.get(key)?.candidate.addresses ?? [];
+    const atMs = this.#host.nowMs();
+    this.#avoided.set(key, { untilMs: atMs + forMs, failure: failure && { ...failure, addresses, atMs } });
     for (const oldest of this.#avoided.keys()) {
       if (this.#avoided.size <= this.#maxAvoided) break;
       this.#avoided.delete(oldest);
@@ -261,16 +271,17 @@ export class Picker<Key, C extends Candidate<Key>> {
 
   #reviewAvoided(): void {
     const nowMs = this.#host.nowMs();
-    const [once, twice] = [new Set<IpAddress>(), new Set<IpAddress>()];
+    const failures = new Map<Key, ServerFailure>();
     this.#nextRankingMs = Infinity;
-    for (const [key, { untilMs, addresses }] of this.#avoided) {
+    for (const [key, { untilMs, failure }] of this.#avoided) {
       if (untilMs <= nowMs) this.#avoided.delete(key);
       else {
         this.#nextRankingMs = Math.min(this.#nextRankingMs, untilMs);
-        for (const address of addresses) (once.has(address) ? twice : once).add(address);
+        if (failure !== undefined) failures.set(key, failure);
       }
     }
-    this.#suspects = twice;
+    if (failures.size > 1) this.#nextRankingMs = Math.min(this.#nextRankingMs, nowMs + hostReviewMs);
+    this.#suspects = this.hosts.find(failures, nowMs);
     this.#avoidedKeys = new Set(this.#avoided.keys());
   }
 

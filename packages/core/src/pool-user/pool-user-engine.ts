@@ -14,6 +14,8 @@ import { standardPolicies } from '../policies/standard-policies.ts';
 import type { Channel } from '../port/channel.ts';
 import type { Host, Timer } from '../port/host.ts';
 import { RegistrarHunt } from '../registrar-hunt/registrar-hunt.ts';
+import { unexplainedFailure } from '../session/element-failure.ts';
+import type { ElementFailure, OpenConnection } from '../session/element-failure.ts';
 import type {
   ElementSelector,
   Ranking,
@@ -187,8 +189,13 @@ export class PoolUserEngine implements ElementSelector {
     return this.#lookups.select(poolHandle, onResult, options);
   }
 
-  noteConnection(poolHandle: PoolHandle, elementId: number, transport?: Transport): (() => void) | undefined {
-    return this.#views.get(poolHandle)?.noteConnection(elementId, transport);
+  noteConnection(
+    poolHandle: PoolHandle,
+    elementId: number,
+    transport?: Transport,
+    connection: OpenConnection = {},
+  ): (() => void) | undefined {
+    return this.#views.get(poolHandle)?.noteConnection(elementId, transport, connection);
   }
 
   /**
@@ -204,8 +211,12 @@ export class PoolUserEngine implements ElementSelector {
    * Makes an unreachable element the last choice and reports it (RFC 5352 section 3.5). Call it for every failure to
    * reach an element from `select` or `resolve`. It is not reported again until a registrar has listed it again.
    */
-  reportFailure(poolHandle: PoolHandle, elementId: number): void {
-    this.#viewOf(poolHandle).failed(elementId);
+  reportFailure(
+    poolHandle: PoolHandle,
+    elementId: number,
+    failure: ElementFailure = unexplainedFailure,
+  ): void {
+    this.#viewOf(poolHandle).failed(elementId, failure);
     if (this.#phase !== 'stopped') this.#reports.report(poolHandle, elementId);
   }
 

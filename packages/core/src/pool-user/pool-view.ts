@@ -8,6 +8,7 @@ import type {
 } from '@rserpool/wire';
 import { addressesOf } from '../port/addresses.ts';
 import type { Host } from '../port/host.ts';
+import type { ElementFailure, OpenConnection } from '../session/element-failure.ts';
 import type { Ranking } from '../session/element-selector.ts';
 import { sessionDefaults } from '../session/session-options.ts';
 import { LastResorts, namesOf } from './last-resorts.ts';
@@ -185,7 +186,11 @@ export class PoolView {
   }
 
   /** See `ElementSelector.noteConnection`. Without a transport, only an element that is known at present counts. */
-  noteConnection(elementId: number, userTransport: Transport | undefined): (() => void) | undefined {
+  noteConnection(
+    elementId: number,
+    userTransport: Transport | undefined,
+    connection: OpenConnection,
+  ): (() => void) | undefined {
     const element =
       this.#picker.get(elementId)?.element ??
       (userTransport && {
@@ -196,9 +201,20 @@ export class PoolView {
         registrationLifeMs: Infinity,
       });
     if (element === undefined) return undefined;
-    return this.#lastResorts.noteConnection(element, () => {
+    const endLastResort = this.#lastResorts.noteConnection(element, () => {
       if (this.#offered.length > 0) this.#setMembers(this.#members, false);
     });
+    const addresses = addressesOf(element.userTransport);
+    const endSignOfLife = this.#picker.hosts.noteConnection(
+      elementId,
+      addresses,
+      connection,
+      this.#host.nowMs(),
+    );
+    return () => {
+      endSignOfLife();
+      endLastResort();
+    };
   }
 
   /**
@@ -244,9 +260,9 @@ export class PoolView {
   }
 
   /** The element is unreachable. It may stay listed, since registrars keep elements that answer their keep-alives. */
-  failed(elementId: number): void {
+  failed(elementId: number, failure: ElementFailure): void {
     const { avoidFailedElementMs } = sessionDefaults;
-    this.#picker.avoid(elementId, avoidFailedElementMs);
+    this.#picker.avoid(elementId, avoidFailedElementMs, failure);
     this.#reviewAtMs = Math.min(this.#reviewAtMs, this.#host.nowMs() + avoidFailedElementMs);
     const members = this.#members.flatMap((member) => {
       if (member.key !== elementId) return member;

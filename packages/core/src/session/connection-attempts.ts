@@ -2,6 +2,8 @@ import type { DownReason } from '../port/channel.ts';
 import type { Host, Timer } from '../port/host.ts';
 import { ElementConnection } from './element-connection.ts';
 import type { ElementConnector, SessionElement } from './element-connection.ts';
+import { failureToConnect } from './element-failure.ts';
+import type { ElementFailure } from './element-failure.ts';
 
 /** An attempt that is abandoned after this share of its time counts as failed, so that the next session does not wait for it again. */
 const failedShare = 0.8;
@@ -24,7 +26,7 @@ interface ConnectionAttemptsOptions {
 interface ConnectionAttemptsOwner {
   /** The connection now belongs to the owner. */
   onConnected(connection: ElementConnection): void;
-  onFailed(elementId: number, reason: DownReason | 'timeout'): void;
+  onFailed(elementId: number, reason: DownReason | 'timeout', failure: ElementFailure): void;
   /** An element has ended its connection while that waited for earlier attempts. */
   onDeclined(elementId: number): void;
   /** Every attempt is refused, so the owner should add one to another element. */
@@ -82,7 +84,11 @@ export class ConnectionAttempts {
     const { host, connectTimeoutMs } = this.#options;
     for (const attempt of this.#attempts.slice(0, this.#attempts.indexOf(best))) {
       if (!isRefused(attempt) && host.nowMs() - attempt.beganAtMs >= failedShare * connectTimeoutMs)
-        this.#owner.onFailed(attempt.connection.element.elementId, 'timeout');
+        this.#owner.onFailed(
+          attempt.connection.element.elementId,
+          'timeout',
+          this.#failureOf(attempt, 'timeout'),
+        );
     }
     best.connection.association.resume();
     this.#win(best);
@@ -132,11 +138,17 @@ export class ConnectionAttempts {
   #abandon(attempt: Attempt, reason: DownReason | 'timeout'): void {
     const wasOvertaken = this.#overtaken.delete(attempt);
     this.#attempts = this.#attempts.filter((other) => other !== attempt);
+    const failure = this.#failureOf(attempt, reason);
     discard(attempt);
     const { elementId } = attempt.connection.element;
     if (isConnected(attempt)) this.#owner.onDeclined(elementId);
-    else this.#owner.onFailed(elementId, reason);
+    else this.#owner.onFailed(elementId, reason, failure);
     if (!wasOvertaken) this.#advance();
+  }
+
+  #failureOf({ connection, beganAtMs }: Attempt, reason: DownReason | 'timeout'): ElementFailure {
+    const waitedMs = this.#options.host.nowMs() - beganAtMs;
+    return failureToConnect(connection.association, waitedMs, reason === 'timeout');
   }
 
   /** An attempt has failed or was refused, so another may lead now. */

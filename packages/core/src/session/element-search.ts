@@ -3,6 +3,7 @@ import type { Host, Timer } from '../port/host.ts';
 import { backOffMs, withJitterMs } from '../timer/back-off.ts';
 import { ConnectionAttempts } from './connection-attempts.ts';
 import type { ElementConnection, ElementConnector } from './element-connection.ts';
+import { failureOfConnection } from './element-failure.ts';
 import type {
   ElementSelector,
   SelectedElement,
@@ -10,6 +11,7 @@ import type {
   SelectionFailure,
   SelectOptions,
 } from './element-selector.ts';
+import type { FailoverReason } from './session-handler.ts';
 
 /** Backups are tried for this long before the time for a search is over, but only in its second half. */
 const backupLeadMs = 2_000;
@@ -32,6 +34,8 @@ export interface ElementSearchOptions {
   readonly openTimeoutMs: number;
   /** How long an element that failed is avoided while there are others. */
   readonly avoidFailedElementMs: number;
+  /** How long the owner waits before it leaves an element as 'silent'. */
+  readonly silenceTimeoutMs: number;
 }
 
 export interface ElementSearchOwner {
@@ -80,10 +84,10 @@ export class ElementSearch {
         this.#openTimeoutMs = Infinity;
         owner.onFound(connection);
       },
-      onFailed: (elementId, reason) => {
+      onFailed: (elementId, reason, failure) => {
         options.host.log('info', 'connecting to element failed', { elementId, reason });
         this.avoid(elementId);
-        options.selector.reportFailure(options.poolHandle, elementId);
+        options.selector.reportFailure(options.poolHandle, elementId, failure);
       },
       onDeclined: (elementId) => this.avoid(elementId),
       onAllRefused: () => this.#tryBackup(),
@@ -137,6 +141,22 @@ export class ElementSearch {
   /** Avoids this element for a while, unless there is no other. */
   avoid(elementId: number): void {
     this.#avoided.set(elementId, this.#options.host.nowMs());
+  }
+
+  /** Tells the pool user that the session uses this connection. @returns to be called when it has ended */
+  noteConnection({ element, association }: ElementConnection): (() => void) | undefined {
+    const { selector, poolHandle } = this.#options;
+    return selector.noteConnection?.(poolHandle, element.elementId, element.transport, association);
+  }
+
+  /** Tells the pool user that an element has failed after it was found. */
+  reportFailure(
+    { element, association }: Pick<ElementConnection, 'element' | 'association'>,
+    reason: FailoverReason,
+  ): void {
+    const { selector, poolHandle, silenceTimeoutMs } = this.#options;
+    const failure = failureOfConnection(association, reason, silenceTimeoutMs);
+    selector.reportFailure(poolHandle, element.elementId, failure);
   }
 
   /** Tries a card's elements first, in their order (RFC 5352 section 3.9, BC1 and BC2). @returns false for a card of another pool */

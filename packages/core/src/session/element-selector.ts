@@ -1,5 +1,6 @@
 import type { Policy, PoolHandle, Transport } from '@rserpool/wire';
 import type { Timer } from '../port/host.ts';
+import type { ElementFailure, OpenConnection } from './element-failure.ts';
 
 /** A pool element that a session may connect to. */
 export interface SelectedElement {
@@ -24,7 +25,7 @@ export type SelectionFailure =
 export interface Ranking {
   /** Identifiers of the elements that are the last choice. */
   readonly avoided: ReadonlySet<number>;
-  avoid(elementId: number, forMs: number, hasFailed: boolean): void;
+  avoid(elementId: number, forMs: number): void;
   get(elementId: number): { readonly element: { readonly policy: Policy } } | undefined;
   equalsOf(elementId: number): readonly { readonly element: SelectedElement }[];
 }
@@ -61,7 +62,12 @@ export interface ElementSelector {
    * Notes an open connection to an element, which then remains a last resort even if the registrars lose it.
    * @returns to be called once, when the connection has ended or the element has announced that it leaves
    */
-  noteConnection?(poolHandle: PoolHandle, elementId: number, transport?: Transport): (() => void) | undefined;
+  noteConnection?(
+    poolHandle: PoolHandle,
+    elementId: number,
+    transport?: Transport,
+    connection?: OpenConnection,
+  ): (() => void) | undefined;
   /** Reports an unreachable element to the registrar and makes it the last choice (RFC 5352 section 3.5). */
-  reportFailure(poolHandle: PoolHandle, elementId: number): void;
+  reportFailure(poolHandle: PoolHandle, elementId: number, failure?: ElementFailure): void;
 }

@@ -254,7 +254,7 @@ export class SessionEngine {
   }
 
   #found(connection: ElementConnection): void {
-    const { host, selector, poolHandle } = this.#options;
+    const { host } = this.#options;
     const { association, element } = connection;
     const link = this.#control.newLink(connection);
     connection.moveTo({
@@ -270,7 +270,7 @@ export class SessionEngine {
       onDown: (reason, handedBack) => this.#down(link, reason, handedBack),
     });
     this.#link = link;
-    this.#onDisconnected = selector.noteConnection?.(poolHandle, element.elementId, element.transport);
+    this.#onDisconnected = this.#search.noteConnection(connection);
     this.#phase = 'open';
     if (this.#paused) association.pause();
     const cookieEchoed = this.#control.introduce(link);
@@ -320,7 +320,6 @@ export class SessionEngine {
   }
 
   #down(link: ElementLink, reason: DownReason, handedBack: readonly Message[]): void {
-    const { selector, poolHandle } = this.#options;
     const closing = this.#phase === 'closing';
     const departure = this.#departure ?? this.#departureFor(link.announcedEnd ?? reason, closing);
     this.#link = undefined;
@@ -333,7 +332,7 @@ export class SessionEngine {
     const inDoubtCount = link.unconfirmedCount - unprocessed.messages.length;
     if (inDoubtCount > 0 && elementFailures.includes(departure.reason))
       this.#handler.onMessagesInDoubt?.(inDoubtCount, departure.reason);
-    if (departure.report) selector.reportFailure(poolHandle, link.connection.element.elementId);
+    if (departure.report) this.#search.reportFailure(link.connection, departure.reason);
     const hasMessagesLeft = unprocessed.messages.length + this.#outbox.length > 0;
     const mayRetry = this.#retriesRejectedClose && this.#end === 'closed' && (wasRejected || link.isEnding);
     const retriesClose = mayRetry && hasMessagesLeft;

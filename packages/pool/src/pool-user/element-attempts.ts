@@ -84,7 +84,7 @@ export class ElementAttempts {
       ...(selector.listAll && { listAll: selector.listAll.bind(selector) }),
       rankingOf: (pool) => selector.rankingOf?.(pool),
       prepare: (pool) => selector.prepare(pool),
-      reportFailure: (pool, elementId) => selector.reportFailure(pool, elementId),
+      reportFailure: (...report) => selector.reportFailure(...report),
     };
     this.connect = (remote, handler) => {
       const association = connect(remote, {

@@ -121,6 +121,8 @@ export class PathWatch {
   #isGone(): void {
     const { paths, parameters, events } = this.#block;
     paths.gaveOut(this.#path, parameters);
-    if (![...paths.all].some(({ state }) => state === 'active')) events.peerIsLost();
+    if ([...paths.all].some(({ state }) => state === 'active')) return;
+    this.#block.isPeerProcessGone = true;
+    events.peerIsLost();
   }
 }

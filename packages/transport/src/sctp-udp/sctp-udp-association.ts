@@ -36,6 +36,7 @@ export interface ConnectingRole {
 
 /** Adapts an SCTP association to the transport port. */
 export class SctpUdpAssociation implements Association {
+  wasReset = false;
   /** Called by the SCTP endpoint. */
   readonly sctpHandler: SctpHandler;
   readonly #options: SctpUdpAssociationOptions;
@@ -251,6 +252,7 @@ export class SctpUdpAssociation implements Association {
 
   #onDown(sctpReason: SctpDownReason, undelivered: readonly OutgoingMessage[]): void {
     const reason = this.#ownReason ?? (sctpReason === 'restarted' ? 'lost' : sctpReason);
+    this.wasReset = sctpReason === 'restarted' || this.#association.isPeerProcessGone;
     this.#phase = 'down';
     this.#timer?.cancel();
     if (reason !== 'closed') {

@@ -2,6 +2,9 @@ import { minHeartbeatIntervalMs } from '../limits.ts';
 import { clearTimeout, performance, setTimeout } from '../real-time.ts';
 import { SharedIntervals } from './shared-intervals.ts';
 
+/** HEARTBEAT is the longest of the frames that come regularly. More bytes are part of a message. */
+export const maxControlFrameBytes = 16;
+
 /** Timers and networks jitter, so a peer whose heartbeats are this many intervals apart still counts as keeping this side's pace. */
 const maxPeerGapIntervals = 1.125;
 /** After skipping this many heartbeats, a side sends one with its next answer, to measure the round-trip time. */

@@ -25,3 +25,7 @@ export function endAfterWriting(socket: Socket): void {
   socket.resume().end();
   setTimeout(() => socket.destroy(), lingerMs).unref();
 }
+
+export function hasFailedWith({ errored }: Socket, ...codes: readonly unknown[]): boolean {
+  return errored !== null && 'code' in errored && codes.includes(errored.code);
+}

@@ -6,19 +6,16 @@ import { encodeControlFrame, FrameDecoder, printable } from '@rserpool/wire';
 import type { DataFrame, DecodedFrame, HelloFrame, MalformedFrame, MessageTransport } from '@rserpool/wire';
 import { queueMicrotask } from '../real-time.ts';
 import { helloOf, type TcpAssociationOptions } from './association-options.ts';
-import { Heartbeat } from './heartbeat.ts';
+import { Heartbeat, maxControlFrameBytes } from './heartbeat.ts';
 import { Inbox } from './inbox.ts';
 import { PhaseTimeout } from './phase-timeout.ts';
 import { Receipt } from './receipt.ts';
 import type { RepeatedHandshake } from './repeated-handshake.ts';
 import { Sender } from './sender.ts';
 import { shareReads } from './shared-reads.ts';
-import { denialPattern, endAfterWriting, httpRefusal, reset } from './socket-endings.ts';
+import { denialPattern, endAfterWriting, hasFailedWith, httpRefusal, reset } from './socket-endings.ts';
 import { tcpTransportOf } from './tcp-address.ts';
 import { mustWait, waitForTurn } from './turns.ts';
-
-/** HEARTBEAT is the longest of those that come regularly. More bytes are part of a message. */
-const maxControlFrameBytes = 16;
 
 /**
  * An association over one TCP or TLS connection with the framing of `@rserpool/wire`. docs/reference/formats/tcp.md explains the rules.
@@ -30,6 +27,7 @@ const maxControlFrameBytes = 16;
  * for ABORT or an exceeded limit; `lost` if the connection ends or is reset, the peer is silent, or CLOSE is not answered.
  */
 export class TcpAssociation implements Association {
+  wasReset = false;
   identity: string | undefined;
   names: readonly string[] | undefined;
   svidProblem: string | undefined;
@@ -117,8 +115,7 @@ export class TcpAssociation implements Association {
   }
 
   get wasRefused(): boolean {
-    const { errored } = this.#socket;
-    return errored !== null && 'code' in errored && errored.code === 'ECONNREFUSED';
+    return hasFailedWith(this.#socket, 'ECONNREFUSED');
   }
 
   get isOpening(): boolean {
@@ -432,6 +429,7 @@ export class TcpAssociation implements Association {
     if (this.#phase === 'down') return;
     const wasUp = this.#phase === 'up';
     this.#phase = 'down';
+    this.wasReset = this.#socket.readableEnded || hasFailedWith(this.#socket, 'ECONNRESET', 'EPIPE');
     this.#timeout.stop();
     this.#heartbeat.stop();
     this.#receipt.stop();

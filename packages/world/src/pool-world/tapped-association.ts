@@ -19,6 +19,10 @@ export class TappedAssociation implements Association {
     return this.#association.wasRefused === true;
   }
 
+  get wasReset(): boolean {
+    return this.#association.wasReset === true;
+  }
+
   get local(): MessageTransport {
     return this.#association.local;
   }

@@ -50,6 +50,7 @@ export class VirtualChannel<M> implements Channel<M>, LinkUser, NodeUser {
   /** Virtual processes read at once. */
   readonly unreadBytes = 0;
   wasRefused = false;
+  wasReset = false;
   readonly #options: VirtualChannelOptions<M>;
   readonly #node: VirtualNode;
   readonly #paths: readonly [Path, ...Path[]];
@@ -313,7 +314,11 @@ export class VirtualChannel<M> implements Channel<M>, LinkUser, NodeUser {
     const peer = this.#peer;
     if (peer === undefined || peer.isDown) return;
     const reason = this.#node.alive ? 'aborted' : 'lost';
-    if (this.#node.vanished || !this.#later(peer, () => peer.#end(reason)))
+    const reset = (): void => {
+      peer.wasReset = true;
+      peer.#end(reason);
+    };
+    if (this.#node.vanished || !this.#later(peer, reset))
       peer.#endAfter(this.#node.network.failureDetectionMs, reason);
   }
 

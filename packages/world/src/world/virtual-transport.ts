@@ -115,6 +115,10 @@ class VirtualAssociation implements Association, VirtualChannelHandler<Message> 
     return this.#opened().wasRefused;
   }
 
+  get wasReset(): boolean {
+    return this.#opened().wasReset;
+  }
+
   get unreadBytes(): number {
     return this.#unacknowledgedBytes;
   }

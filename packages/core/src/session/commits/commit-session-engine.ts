@@ -208,8 +208,8 @@ export class CommitSessionEngine {
 
   #onFound(connection: ElementConnection): void {
     const { selector, poolHandle } = this.#options;
-    const { elementId, transport } = connection.element;
-    const onDisconnected = selector.noteConnection?.(poolHandle, elementId, transport);
+    const { elementId } = connection.element;
+    const onDisconnected = this.#search.noteConnection(connection);
     const hello = {
       ...helloFor(poolHandle, elementId, this.#search.preferred),
       commits: true,
@@ -320,8 +320,8 @@ export class CommitSessionEngine {
       this.#finish(this.#phase.code);
       return;
     }
-    const { selector, poolHandle } = this.#options;
-    if (consequencesOf[end].isReported) selector.reportFailure(poolHandle, link.element.elementId);
+    const { isReported, reason } = consequencesOf[end];
+    if (isReported) this.#search.reportFailure(link, reason);
     this.#search.avoid(link.element.elementId);
     if (link.agreedAtMs === undefined) this.#problem = greetingProblems[end];
     else this.#failOver(link, end, link.agreedAtMs);
