@@ -294,14 +294,14 @@ export class CallSession implements CallOwner {
   }
 
   /** @returns false if that takes time */
-  #findServer({ method }: PendingCall): boolean {
+  #findServer({ method, order }: PendingCall): boolean {
     const home = this.#home;
     if (home !== undefined && home.leftFor === undefined && this.#search === undefined) {
       this.#attach(home);
       return true;
     }
     const search = (this.#search ??= new ServerSearch(this.#client, this));
-    search.start(method);
+    search.start(method, order.deadlineMs);
     return !search.isWaiting;
   }
 

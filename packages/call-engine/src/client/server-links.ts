@@ -76,6 +76,11 @@ export class ServerLinks {
     return this.#usable;
   }
 
+  get hasReady(): boolean {
+    for (const link of this.#usable.values()) if (link.isReady) return true;
+    return false;
+  }
+
   get ranking(): Ranking | undefined {
     return this.#options.selector.rankingOf?.(this.#options.poolHandle);
   }

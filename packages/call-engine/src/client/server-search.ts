@@ -97,6 +97,9 @@ export class ServerSearch {
   #review: Timer | undefined;
   /** Of the call that needs a server. */
   #method = '';
+  #deadlineMs = Infinity;
+  /** The time that this call had left when its search began. */
+  #timeLimitMs = Infinity;
   #lastReason: FailoverReason | undefined;
   /** The server that had the session before. */
   #left: { readonly link: ServerLink; readonly reason: FailoverReason } | undefined;
@@ -127,10 +130,12 @@ export class ServerSearch {
   }
 
   /** Goes on, unless it waits for something. */
-  start(method: string): void {
+  start(method: string, deadlineMs = Infinity): void {
     if (this.isWaiting) return;
     const client = this.#client;
     this.#method = method;
+    if (deadlineMs !== this.#deadlineMs) this.#timeLimitMs = deadlineMs - client.options.host.nowMs();
+    this.#deadlineMs = deadlineMs;
     // Before a call waits, or fails for its state, servers that have failed get another chance.
     const exclude = this.#excluded(this.#isOverloaded || (this.#rounds === 0 && this.#refusal === undefined));
     const recommended = this.#left?.link.recommended.find(({ elementId }) => !exclude.has(elementId));
@@ -218,6 +223,8 @@ export class ServerSearch {
   /** @returns undefined if the selection has ended already */
   #select(exclude: ReadonlySet<number>, onEnd: (element?: SelectedElement) => void): Timer | undefined {
     const { selector, poolHandle } = this.#client.options;
+    // A refused call fails fast, and a ready link can serve a call although no registrar lists its server.
+    const mayWait = this.#refusal === undefined && !this.#client.links.hasReady;
     const asked = { isOver: false };
     const selection = selector.select(
       poolHandle,
@@ -225,7 +232,7 @@ export class ServerSearch {
         asked.isOver = true;
         onEnd(selected.ok && !exclude.has(selected.element.elementId) ? selected.element : undefined);
       },
-      { exclude },
+      { exclude, timeLimitMs: mayWait ? this.#timeLimitMs : 0 },
     );
     return asked.isOver ? undefined : selection;
   }

@@ -7,6 +7,7 @@ import type {
   SelectionFailure,
   SelectOptions,
 } from '../session/element-selector.ts';
+import { LookupPacer } from './lookup-pacer.ts';
 import type { OtherRegistrars } from './other-registrars.ts';
 import type { PoolUserSettings } from './pool-user-options.ts';
 import type { PoolView } from './pool-view.ts';
@@ -47,12 +48,19 @@ const none: ReadonlySet<number> = new Set();
  */
 export class PoolLookups {
   readonly #parts: Parts;
+  readonly #pacer: LookupPacer;
   /** Since when requests have been unanswered or no registrar was there; undefined if the last request was answered. */
   #silentSinceMs: number | undefined;
   #isStopped = false;
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.#pacer = new LookupPacer(parts.host, parts.settings.maxCachedPools);
+  }
+
+  /** The view has taken a list of the home registrar. */
+  onHomeAnswered(poolHandle: PoolHandle): void {
+    this.#pacer.onAnswer(poolHandle, this.#parts.views.get(poolHandle)?.hasWorkingElement(none) === true);
   }
 
   onHomeHeard(): void {
@@ -66,6 +74,7 @@ export class PoolLookups {
   /** From now on no registrar is asked. */
   stop(): void {
     this.#isStopped = true;
+    this.#pacer.stop();
   }
 
   select(poolHandle: PoolHandle, onResult: (selection: Selection) => void, options: SelectOptions): Timer {
@@ -83,6 +92,8 @@ export class PoolLookups {
         this.#selectLastResort(poolHandle, 'no-element', onEnd, options);
         return nothingToCancel;
       }
+      if (this.#pacer.isTooEarly(poolHandle, options.timeLimitMs ?? 0))
+        return this.#selectPaced(poolHandle, onEnd, options);
       return this.#askOrUseCache(
         (onAnswer) => this.#selectAtHome(poolHandle, onAnswer, options),
         () => this.#pickAny(poolHandle, exclude),
@@ -124,6 +135,23 @@ export class PoolLookups {
       () => (known().length > 0 ? known() : undefined),
       onResult,
     );
+  }
+
+  /** The home registrar has only just answered. A caller waits for the next lookup only if that answer leaves it nothing to try. */
+  #selectPaced(
+    poolHandle: PoolHandle,
+    onResult: (selection: Selection) => void,
+    options: SelectOptions,
+  ): Timer {
+    const known = this.#pickAny(poolHandle, options.exclude);
+    if (known !== undefined) {
+      onResult(known);
+      return nothingToCancel;
+    }
+    let waiting = this.#pacer.hold(poolHandle, () => {
+      waiting = this.select(poolHandle, onResult, { ...options, timeLimitMs: 0 });
+    });
+    return { cancel: () => waiting.cancel() };
   }
 
   #selectAtHome(

@@ -310,6 +310,7 @@ export class PoolUserEngine implements ElementSelector {
     }
     for (const { elementId } of response.elements) this.#reports.listed(poolHandle, elementId);
     for (const waiter of waiters ?? []) waiter(resolution);
+    if (resolution.ok || resolution.reason !== 'rejected') this.#lookups.onHomeAnswered(poolHandle);
     if (waiters === undefined) this.#observe({ type: 'pool-changed', poolHandle });
   }
 

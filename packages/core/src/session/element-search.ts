@@ -105,12 +105,12 @@ export class ElementSearch {
     const elapsedMs = host.nowMs() - this.#beganAtMs;
     if (deadlineMs !== Infinity)
       this.#deadlineTimer = host.setTimer(Math.max(0, deadlineMs - elapsedMs), () => this.#deadlinePassed());
-    const limitMs = Math.min(deadlineMs, this.#openTimeoutMs);
+    const limitMs = this.#timeLimitMs;
     if (limitMs !== Infinity) {
       const backupsAfterMs = Math.max(limitMs - backupLeadMs, limitMs / 2);
       this.#tryBackupIn(Math.max(backupIntervalMs, backupsAfterMs - elapsedMs));
     }
-    this.#next();
+    this.#next(0); // the first selection is never paced, since `unknown-pool` can end the session
   }
 
   /** Stops. No callbacks follow until the next start. */
@@ -175,16 +175,20 @@ export class ElementSearch {
     return this.#preferred.map(({ elementId }) => elementId);
   }
 
+  get #timeLimitMs(): number {
+    return Math.min(this.#options.deadlineMs, this.#openTimeoutMs);
+  }
+
   #deadlinePassed(): void {
     if (this.useBackup()) return;
     this.stop();
     this.#owner.onGivenUp(this.#lastFailure);
   }
 
-  #next(): void {
+  #next(timeLimitMs = this.#timeLimitMs): void {
     const exclude: ReadonlySet<number> = new Set(this.#avoided.keys());
     const onEmptyPool = (reason: SelectionFailure): void => void (this.#lastFailure = reason);
-    this.#select({ exclude, onEmptyPool }, (selection) => this.#selected(selection, exclude));
+    this.#select({ exclude, onEmptyPool, timeLimitMs }, (selection) => this.#selected(selection, exclude));
   }
 
   /** Replaces the selection of a backup, if one is pending. */
@@ -205,7 +209,7 @@ export class ElementSearch {
 
   #tryBackup(): void {
     const exclude = new Set([...this.#avoided.keys(), ...this.#attempts.elementIds]);
-    this.#select({ exclude, isBackup: true }, (selection) => {
+    this.#select({ exclude, isBackup: true, timeLimitMs: this.#timeLimitMs }, (selection) => {
       if (!selection.ok || exclude.has(selection.element.elementId)) return;
       const { elementId, userTransport: transport } = selection.element;
       if (transport.protocol === 'sctp' || transport.protocol === 'tcp')

@@ -36,6 +36,11 @@ export interface SelectOptions {
   readonly exclude: ReadonlySet<number>;
   /** The caller is still connecting to an earlier choice, so a failure of this selection does not end its search. */
   readonly isBackup?: boolean;
+  /**
+   * How long the caller's whole search may take. If that leaves room, the selection may wait briefly while the pool has no working element,
+   * to share a lookup with others. Default: 0, so it never waits.
+   */
+  readonly timeLimitMs?: number;
   /** The home registrar has no element. This is the outcome unless a last resort is found and works. */
   readonly onEmptyPool?: (reason: SelectionFailure) => void;
 }

@@ -159,11 +159,12 @@ export class ElementAttempts {
       this.#isUnknownAtHome = reason === 'unknown-pool';
       options.onEmptyPool?.(reason);
     };
+    const { exclude, timeLimitMs = 0 } = options;
     const element = this.#next;
     this.#next = undefined;
     this.#isUnknownAtHome = false;
     if (element === undefined)
-      return this.#parts.selector.select(pool, onSelected, { exclude: options.exclude, onEmptyPool });
+      return this.#parts.selector.select(pool, onSelected, { exclude, onEmptyPool, timeLimitMs });
     onSelected({ ok: true, element });
     return nothingToCancel;
   }

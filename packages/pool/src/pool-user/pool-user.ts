@@ -9,6 +9,7 @@ import type {
   PoolUserState,
   Resolution,
   SelectedElement,
+  Selection,
 } from '@rserpool/core';
 import { AsyncContext, onAbort } from '@rserpool/transport';
 import type { AnnounceGroup } from '@rserpool/transport';
@@ -361,10 +362,11 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
     const { engine, network } = await this.#start();
     const selected = deferred<SelectedElement | undefined>();
     const known: (SelectedElement | undefined)[] = [];
-    engine.select(poolHandle(pool), (selection) => {
+    const onSelected = (selection: Selection): void => {
       known.push(selection.ok ? selection.element : undefined);
       selected.resolve(known[0]);
-    });
+    };
+    engine.select(poolHandle(pool), onSelected, { exclude: new Set(), timeLimitMs: Infinity });
     if (known.length > 0) return known[0]; // from the cache
     return waitFor(network.host, selected.promise, {
       what: `pool '${pool}'`,
