@@ -77,3 +77,27 @@ test('another registrar is asked once all servers of the first one fail their pr
   pool.probed(new Set([1]), new Set());
   await becomes([1]);
 });
+
+test('the servers that answer their probes share the calls evenly, also beside dead ones on their host', async () => {
+  const network = { transport: 'tcp', log: silent } as const;
+  const places = { asap: '127.0.0.1:0', enrp: '127.0.0.1:0' };
+  const registrar = await Registrar.start({ ...network, ...places, checkAddresses: false });
+  onTestFinished(() => registrar.stop());
+  const user = { ...network, registrars: [registrar.asapAddress] };
+  for (const elementId of [1, 2, 3, 4, 5]) {
+    const service = `udp://127.0.0.${elementId === 5 ? 2 : 1}:${elementId}`;
+    const policy = { name: 'round-robin' } as const;
+    const element = await PoolElement.register({ ...user, pool: 'Sip', elementId, service, policy });
+    onTestFinished(() => element.abort());
+  }
+  const pool = new ServerPool({ pool: 'Sip', user });
+  onTestFinished(() => pool.close());
+  await pool.refresh();
+  pool.reportFailure(1);
+  pool.reportFailure(2);
+  await pool.refresh();
+  pool.probed(new Set([4, 5]), new Set([3]));
+  const chosen: (number | undefined)[] = [];
+  for (let call = 0; call < 6; call++) chosen.push((await pool.select())[0]?.elementId);
+  expect(chosen.sort()).toEqual([4, 4, 4, 5, 5, 5]);
+});

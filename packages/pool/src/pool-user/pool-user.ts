@@ -219,6 +219,11 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
     return this.#engine?.noteConnection(poolHandle(pool), elementId);
   }
 
+  /** Makes a server the last choice for a while, without holding that against its host; 0 ends that. @internal */
+  avoid(pool: string, elementId: number, forMs: number): void {
+    this.#engine?.rankingOf(poolHandle(pool))?.avoid(elementId, forMs);
+  }
+
   /** The states of a pool's servers that are not serving, as of the newest answer. Needs the option `subscribe`. @internal */
   outOfService(pool: string): ReadonlyMap<number, ServerState> {
     return this.#engine?.outOfService(poolHandle(pool)) ?? new Map();

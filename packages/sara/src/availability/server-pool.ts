@@ -6,6 +6,9 @@ import { Shell } from '../selection/shell.ts';
 import { isPort } from '../sessions/address.ts';
 import type { SipServer } from '../sessions/call.ts';
 
+/** Longer than the time between two results of the probes, each of which renews it. */
+const avoidFailingMs = 5_000;
+
 export interface ServerPoolOptions {
   /** Pool of the servers. */
   readonly pool: string;
@@ -75,9 +78,11 @@ export class ServerPool {
 
   /**
    * Takes the results of the dispatcher's probes. A server that answers them counts as connected, and so remains a last resort if the
-   * registrars lose it.
+   * registrars lose it. The policy skips failing servers, or one other server would get all their turns.
    */
   probed(answering: ReadonlySet<number>, failing: ReadonlySet<number>): void {
+    for (const elementId of new Set([...this.#failing, ...failing]))
+      this.#user.avoid(this.#pool, elementId, failing.has(elementId) ? avoidFailingMs : 0);
     this.#failing = failing;
     for (const [elementId, onEnded] of this.#answering) {
       if (answering.has(elementId)) continue;
@@ -113,8 +118,12 @@ export class ServerPool {
     return this.#listedFirst([...others.slice(first), ...others.slice(0, first)]);
   }
 
+  /** Each server has its own probe, so the failure does not count against the other servers of its host. */
   reportFailure(elementId: number): void {
-    void this.#user.reportFailure(this.#pool, elementId).catch(() => undefined); // registrars notice it themselves
+    void this.#user
+      .reportFailure(this.#pool, elementId)
+      .then(() => this.#user.avoid(this.#pool, elementId, avoidFailingMs))
+      .catch(() => undefined); // registrars notice it themselves
   }
 
   close(): Promise<void> {
