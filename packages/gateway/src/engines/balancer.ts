@@ -3,6 +3,7 @@ import type { Candidate, Host, PolicyRegistry, Timer } from '@rserpool/core';
 import { toWirePolicy } from '@rserpool/pool';
 import { leastConnected, stickyServer } from './server-rules.ts';
 import type { Server } from './server.ts';
+import { type ConnectionTest, SilentServers } from './silent-servers.ts';
 
 export type { Server };
 
@@ -70,6 +71,7 @@ export class Balancer {
   readonly #picker: Picker<string, ServerCandidate>;
   readonly #usages = new Map<string, Usage>();
   #unconfirmed: readonly Server[] = [];
+  #silent: SilentServers | undefined;
   #turns = 0;
 
   /** @param drainMs how long connections outlive their server's membership; undefined to cut only those of drained servers */
@@ -220,11 +222,31 @@ export class Balancer {
     return true;
   }
 
+  /**
+   * Lets {@link timedOut} test servers in the background.
+   * @param onSilent a test has found a further silent server
+   */
+  testWith(test: ConnectionTest, onSilent: (server: Server) => void): void {
+    this.#silent = new SilentServers(this.#host, test, {
+      members: () => this.members,
+      onSilent,
+      onAnswering: ({ address }) => this.#picker.avoid(address, 0),
+    });
+  }
+
+  /** Follows {@link failed} if the attempt to connect got no answer. The server stays the last choice until it answers a test, or works. */
+  timedOut(server: Server): void {
+    if (this.#silent === undefined || !this.#usages.has(server.address)) return;
+    this.#picker.avoid(server.address, Infinity);
+    this.#silent.add(server);
+  }
+
   /** The server works. */
   reached({ address }: Server): void {
     const usage = this.#usages.get(address);
     if (usage === undefined) return;
     if (usage.avoidances > 0) this.#picker.avoid(address, 0);
+    this.#silent?.delete(address);
     usage.failuresInRow = 0;
     usage.avoidances = 0;
     usage.isOnTrial = false;
@@ -246,6 +268,7 @@ export class Balancer {
   close(): void {
     this.update([]);
     for (const { drain } of this.#usages.values()) drain?.cancel();
+    for (const address of this.#usages.keys()) this.#silent?.delete(address);
     this.#usages.clear();
   }
 
@@ -261,6 +284,7 @@ export class Balancer {
     if (this.#usages.get(address) !== usage) return;
     usage.drain?.cancel();
     this.#usages.delete(address);
+    this.#silent?.delete(address);
     this.#picker.avoid(address, 0);
   }
 }

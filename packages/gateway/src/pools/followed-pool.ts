@@ -10,7 +10,7 @@ import { gatewayRulesOf } from '../compatibility.ts';
 import { type Balance, Balancer, defaultDrainMs, type Failure } from '../engines/balancer.ts';
 import { type Server, serversOf } from '../engines/server.ts';
 import { invalid, messageOf } from '../gateway-error.ts';
-import { dial, reset } from './sockets.ts';
+import { dialServer, isSilence, reset, testConnection } from './sockets.ts';
 
 /** How to find a pool's servers and connect to them; all are optional. */
 export interface FollowOptions extends Omit<PoolUserOptions, 'subscribe' | 'items' | 'staleCacheMs'> {
@@ -94,6 +94,13 @@ export class FollowedPool {
     const custom = policiesCheck(options.policies ?? [], 'policies') as PolicyDefinition[];
     const policies = new PolicyRegistry([...policyDefinitions, ...custom]);
     this.balancer = new Balancer(new NodeHost(this.log), policies, drainMs ?? rules.drainMs, balance);
+    this.balancer.testWith(
+      (server, onEnd) => testConnection(server, connectTimeoutMs, onEnd),
+      (server) => {
+        this.failed(server, `no answer to a test connection within ${connectTimeoutMs} ms`);
+        this.balancer.timedOut(server);
+      },
+    );
     this.user.on('event', (event) => this.#onEvent(event));
     this.#unsubscribe = onAbort(options.signal, () => void this.close());
     this.ready = this.#refresh();
@@ -170,6 +177,7 @@ export class FollowedPool {
         reason = messageOf(thrown);
         tried.add(server.address);
         this.failed(server, reason);
+        if (protocol === 'tcp' && isSilence(thrown)) this.#context.run(() => this.balancer.timedOut(server));
         release();
       }
       if (performance.now() >= endMs) break;
@@ -190,20 +198,11 @@ export class FollowedPool {
 
   /** Connects to the first of a server's addresses that works. */
   async connectTo(server: Server): Promise<Socket> {
-    const { hosts, port } = server;
-    let failure: unknown;
-    for (const host of hosts) {
-      try {
-        const socket = await dial({ host, port }, this.#connectTimeoutMs);
-        const cut = (): void => abort(socket, new Error(`${server.address} has left pool '${this.name}'`));
-        const onEnded = this.user.noteConnection(this.name, server.elementId);
-        if (onEnded !== undefined) socket.once('close', onEnded);
-        return socket.once('close', this.balancer.attach(server, cut));
-      } catch (thrown) {
-        failure = thrown;
-      }
-    }
-    throw failure;
+    const socket = await dialServer(server, this.#connectTimeoutMs);
+    const cut = (): void => abort(socket, new Error(`${server.address} has left pool '${this.name}'`));
+    const onEnded = this.user.noteConnection(this.name, server.elementId);
+    if (onEnded !== undefined) socket.once('close', onEnded);
+    return socket.once('close', this.balancer.attach(server, cut));
   }
 
   /** A listed server is not reported: its registrar would ask its `register` process, which checks it anyway. */

@@ -1,15 +1,17 @@
 import { connect, type Socket } from 'node:net';
-import { addressOf, type HostAndPort } from '../engines/server.ts';
+import type { Timer } from '@rserpool/core';
+import { addressOf, type HostAndPort, type Server } from '../engines/server.ts';
 
 /** A proxy adds no delay of its own, and finds out when a quiet peer's machine is gone. */
 export const socketOptions = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 15_000 };
 
 /** Opens a TCP connection. Later errors only close it, unless the caller listens for them. */
-export function dial({ host, port }: HostAndPort, timeoutMs: number): Promise<Socket> {
+export function dial({ host, port }: HostAndPort, timeoutMs: number, signal?: AbortSignal): Promise<Socket> {
   return new Promise((resolve, reject) => {
-    const socket = connect({ host, port, ...socketOptions });
+    const socket = connect({ host, port, signal, ...socketOptions });
     const timer = setTimeout(() => {
-      socket.destroy(new Error(`no connection to ${addressOf({ host, port })} within ${timeoutMs} ms`));
+      const error = new Error(`no connection to ${addressOf({ host, port })} within ${timeoutMs} ms`);
+      socket.destroy(Object.assign(error, { code: 'ETIMEDOUT' }));
     }, timeoutMs);
     socket.on('error', (error) => {
       clearTimeout(timer);
@@ -20,6 +22,49 @@ export function dial({ host, port }: HostAndPort, timeoutMs: number): Promise<So
       resolve(socket);
     });
   });
+}
+
+/** Whether {@link dial} got no answer from the host. On a LAN, unanswered ARP requests can end the attempt before its timeout. */
+export function isSilence(thrown: unknown): boolean {
+  const code = thrown instanceof Error && 'code' in thrown ? thrown.code : undefined;
+  return code === 'ETIMEDOUT' || code === 'EHOSTUNREACH';
+}
+
+/** Connects to the first of a server's addresses that works. Silence at any of them is the error, since it is what costs time. */
+export async function dialServer(
+  { hosts, port }: Server,
+  timeoutMs: number,
+  signal?: AbortSignal,
+): Promise<Socket> {
+  let failure: unknown;
+  for (const host of hosts) {
+    signal?.throwIfAborted();
+    try {
+      return await dial({ host, port }, timeoutMs, signal);
+    } catch (thrown) {
+      if (!isSilence(failure)) failure = thrown;
+    }
+  }
+  throw failure;
+}
+
+/** A `ConnectionTest` over TCP. */
+export function testConnection(server: Server, timeoutMs: number, onEnd: (isSilent: boolean) => void): Timer {
+  const cancelled = new AbortController();
+  const end = (isSilent: boolean): void => {
+    if (!cancelled.signal.aborted) onEnd(isSilent);
+  };
+  dialServer(server, timeoutMs, cancelled.signal).then(
+    (socket) => {
+      // Closing with an unread greeting would reset the connection, which a server may not expect.
+      const timer = setTimeout(() => socket.destroy(), timeoutMs).unref();
+      socket.once('close', () => clearTimeout(timer));
+      socket.unref().resume().end();
+      end(false);
+    },
+    (thrown: unknown) => end(isSilence(thrown)),
+  );
+  return { cancel: () => cancelled.abort() };
 }
 
 /** Closes with a TCP reset, so that the peer does not take a part of the data for all of it. */

@@ -1,0 +1,84 @@
+import { backOffMs } from '@rserpool/core';
+import type { Host, Timer } from '@rserpool/core';
+import type { Server } from './server.ts';
+
+/** The pause before a silent server is tested again. */
+const retestMs = { min: 1_000, max: 16_000 };
+/** The least time between two tests of the whole pool. */
+const surveyIntervalMs = 10_000;
+
+/** Opens a connection and closes it again. A refusal is an answer too. It calls back once, later, unless it is cancelled. */
+export type ConnectionTest = (server: Server, onEnd: (isSilent: boolean) => void) => Timer;
+
+interface Owner {
+  readonly members: () => readonly Server[];
+  /** A test has found a server silent that no client had failed at. */
+  readonly onSilent: (server: Server) => void;
+  /** A silent server's host answers again. */
+  readonly onAnswering: (server: Server) => void;
+}
+
+/** The servers that do not answer attempts to connect. It tests them in the background, since a client would wait a whole timeout for each. */
+export class SilentServers {
+  readonly #host: Host;
+  readonly #test: ConnectionTest;
+  readonly #owner: Owner;
+  /** By address: the pause or the test that is running. */
+  readonly #silent = new Map<string, Timer>();
+  /** By address: the tests of servers that are not known to be silent. */
+  readonly #surveyed = new Map<string, Timer>();
+  #surveyedAtMs = -Infinity;
+
+  constructor(host: Host, test: ConnectionTest, owner: Owner) {
+    this.#host = host;
+    this.#test = test;
+    this.#owner = owner;
+  }
+
+  /** A client has waited for the server in vain. Two silent servers suggest a host or a zone, so all others are then tested at once. */
+  add(server: Server): void {
+    if (this.#silent.has(server.address)) return;
+    this.delete(server.address);
+    this.#retestLater(server, 0);
+    if (this.#silent.size > 1) this.#survey();
+  }
+
+  delete(address: string): void {
+    for (const timers of [this.#silent, this.#surveyed]) {
+      timers.get(address)?.cancel();
+      timers.delete(address);
+    }
+  }
+
+  #retestLater(server: Server, earlierTests: number): void {
+    const { address } = server;
+    const onEnd = (isSilent: boolean): void => {
+      if (isSilent) return this.#retestLater(server, earlierTests + 1);
+      this.#silent.delete(address);
+      this.#owner.onAnswering(server);
+    };
+    const pause = this.#host.setTimer(backOffMs(retestMs, earlierTests), () => {
+      // The server may have registered further IP addresses since.
+      const current = this.#owner.members().find((member) => member.address === address) ?? server;
+      this.#silent.set(address, this.#test(current, onEnd));
+    });
+    this.#silent.set(address, pause);
+  }
+
+  #survey(): void {
+    const nowMs = this.#host.nowMs();
+    if (nowMs - this.#surveyedAtMs < surveyIntervalMs) return;
+    this.#surveyedAtMs = nowMs;
+    for (const server of this.#owner.members()) {
+      const { address } = server;
+      if (this.#silent.has(address) || this.#surveyed.has(address)) continue;
+      const test = this.#test(server, (isSilent) => {
+        this.#surveyed.delete(address);
+        if (!isSilent) return;
+        this.#retestLater(server, 0);
+        this.#owner.onSilent(server);
+      });
+      this.#surveyed.set(address, test);
+    }
+  }
+}
