@@ -39,6 +39,8 @@ interface Member<C> extends PolicyMember {
   distanceMs: number;
   /** When `degradationCounter` was last set to 0. */
   countedSinceMs: number;
+  /** The number of the last turn that it has taken for a failed server; 0 if none. */
+  lastSubstitution: number;
   /** The tier whose order has this member; undefined while none has. */
   tier: Tier<C> | undefined;
 }
@@ -73,6 +75,9 @@ export class Picker<Key, C extends Candidate<Key>> {
   #members = new Map<Key, Member<C>>();
   readonly #freeSlots: number[] = [];
   #slotCount = 0;
+  #substitutions = 0;
+  /** The registrar's choice in the last answer that a pick has followed. */
+  #lastChoice: Member<C> | undefined;
   /** By ascending rank. */
   #tiers: Tier<C>[] = [];
   /** `#members` is in the order of an answer that no pick has followed yet. */
@@ -200,11 +205,19 @@ export class Picker<Key, C extends Candidate<Key>> {
 
   #followAnswer(exclude: ReadonlySet<Key>): C | undefined {
     this.#hasUnusedAnswer = false;
+    const [choice] = this.#members.values();
+    const hasTurnMoved = choice !== undefined && choice !== this.#lastChoice;
+    this.#lastChoice = choice;
     let first: Member<C> | undefined;
     for (const [key, member] of this.#members)
       if (!exclude.has(key) && (member.tier?.rank ?? 0) < (first?.tier?.rank ?? Infinity)) first = member;
     if (first?.tier === undefined || first.candidate.isLastResort) return undefined;
     const { tier } = first;
+    // The registrar's round includes servers that fail only for this user. The next one in the list must not get all their turns.
+    if (hasTurnMoved && isPassedOver(choice, tier) && !exclude.has(choice.candidate.key)) {
+      if (first.policy.name === 'weighted-round-robin') return undefined;
+      if (first.policy.name === 'round-robin') first = this.#substitute(first, exclude);
+    }
     if (!this.#keepsRound) {
       tier.order.remove(first);
       first.degradationCounter++;
@@ -215,6 +228,17 @@ export class Picker<Key, C extends Candidate<Key>> {
       for (let turns = 0; turns < maxTurns && this.#select(tier, 1)[0] !== first; turns++);
     }
     return first.candidate;
+  }
+
+  /** The servers of the same rank as `next` take turns at standing in. */
+  #substitute(next: Member<C>, exclude: ReadonlySet<Key>): Member<C> {
+    let chosen = next;
+    for (const [key, member] of this.#members) {
+      const isEqual = member.tier === next.tier && !exclude.has(key);
+      if (isEqual && member.lastSubstitution < chosen.lastSubstitution) chosen = member;
+    }
+    chosen.lastSubstitution = ++this.#substitutions;
+    return chosen;
   }
 
   #select(tier: Tier<C>, items: number): readonly Member<C>[] {
@@ -242,6 +266,7 @@ export class Picker<Key, C extends Candidate<Key>> {
       distanceMs: 0,
       degradationCounter: 0,
       countedSinceMs: -Infinity,
+      lastSubstitution: 0,
       tier: undefined,
     };
   }
@@ -304,4 +329,9 @@ export class Picker<Key, C extends Candidate<Key>> {
     member.tier.size--;
     member.tier = undefined;
   }
+}
+
+/** Whether a member ranks behind this tier because it, or its host, has failed. */
+function isPassedOver<C>({ tier }: Member<C>, best: Tier<C>): boolean {
+  return tier !== undefined && tier !== best && tier.rank >= demerit.suspectMachine;
 }
