@@ -24,7 +24,8 @@ export interface SessionEngineOptions {
   /** The application waits this long for the first server, and then calls {@link SessionEngine.useBackup}. Default: Infinity. */
   readonly openTimeoutMs?: number;
   /**
-   * For this time the session avoids a server that has failed, rejected it or closed it, unless no other server is left. Default: 30,000.
+   * For this time the session avoids a server that has failed, rejected it or closed it, unless no other server is left.
+   * It cannot shorten the 30 s for which the whole client avoids a failed server. Default: 30,000.
    */
   readonly avoidFailedElementMs?: number;
   /**
