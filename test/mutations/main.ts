@@ -3,6 +3,7 @@ import { runSuite } from './run-suite.ts';
 import {
   callSuite,
   commitSuite,
+  failureSuite,
   partitionSuite,
   poolSuite,
   roamingSuite,
@@ -48,7 +49,7 @@ const suites = sara
       ? [callSuite]
       : steps
         ? [stepSuite]
-        : [poolSuite, partitionSuite, commitSuite];
+        : [poolSuite, partitionSuite, commitSuite, failureSuite];
 const names = suites.flatMap(({ mutations }) => mutations.map(({ name }) => name));
 const unknown = only.filter((name) => !names.includes(name));
 if (unknown.length > 0) refuse(`--only: no mutation is called ${unknown.join(', ')}; see test/mutations`);

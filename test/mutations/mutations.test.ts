@@ -5,6 +5,7 @@ import type { Mutation } from './mutation.ts';
 import {
   callSuite,
   commitSuite,
+  failureSuite,
   partitionSuite,
   poolSuite,
   roamingSuite,
@@ -23,7 +24,15 @@ const example: Mutation = {
 
 describe('mutations', () => {
   describe.each([
-    ['core', [...poolSuite.mutations, ...partitionSuite.mutations, ...commitSuite.mutations]],
+    [
+      'core',
+      [
+        ...poolSuite.mutations,
+        ...partitionSuite.mutations,
+        ...commitSuite.mutations,
+        ...failureSuite.mutations,
+      ],
+    ],
     ['call-engine', [...callSuite.mutations, ...stepSuite.mutations]],
     ['sara', [...saraSuite.mutations, ...roamingSuite.mutations]],
     ['sctp', sctpSuite.mutations],
@@ -36,7 +45,7 @@ describe('mutations', () => {
   });
 
   it.each([
-    ['pools and calls', [poolSuite, partitionSuite, commitSuite, callSuite, stepSuite]],
+    ['pools and calls', [poolSuite, partitionSuite, commitSuite, failureSuite, callSuite, stepSuite]],
     ['sara', [saraSuite, roamingSuite]],
     ['sctp', [sctpSuite]],
   ])('of %s have names of their own', (_, suites) => {

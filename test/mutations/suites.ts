@@ -2,6 +2,7 @@ import { callMutations } from './call-mutations.ts';
 import { choiceMutations } from './choice-mutations.ts';
 import { clientMutations } from './client-mutations.ts';
 import { commitMutations } from './commit-mutations.ts';
+import { failureMutations } from './failure-mutations.ts';
 import { handlespaceMutations } from './handlespace-mutations.ts';
 import type { Mutation } from './mutation.ts';
 import { partitionMutations } from './partition-mutations.ts';
@@ -23,7 +24,8 @@ export interface MutationSuite {
   readonly package: string;
   readonly mutations: readonly Mutation[];
   /** Which worlds try-mutation.mjs runs. */
-  readonly worlds: 'mixed' | 'partitions' | 'sctp' | 'calls' | 'commits' | 'steps' | 'sara' | 'roaming';
+  readonly worlds:
+    'mixed' | 'partitions' | 'failures' | 'sctp' | 'calls' | 'commits' | 'steps' | 'sara' | 'roaming';
   /** Of a world: virtual minutes with faults of a mixed world, seconds of a world of calls, commits or steps, faults of a world of SARA; for SCTP, a factor. */
   readonly length: number;
   /** Worlds that a mutation may survive before it counts as not caught. */
@@ -53,6 +55,15 @@ export const partitionSuite: MutationSuite = {
   worlds: 'partitions',
   length: 1,
   seeds: 1_024,
+};
+
+/** Its seeds enumerate the rows of the failure table, each with every virtual client. */
+export const failureSuite: MutationSuite = {
+  package: 'core',
+  mutations: failureMutations,
+  worlds: 'failures',
+  length: 1,
+  seeds: 60,
 };
 
 export const sctpSuite: MutationSuite = {

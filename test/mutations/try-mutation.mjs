@@ -4,12 +4,13 @@ import { register } from 'node:module';
 
 const { module, worlds, length, seeds } = JSON.parse(process.argv[2]);
 if (module !== undefined) register('./mutation-hook.mjs', import.meta.url, { data: module });
-const { runCallWorld, runCommitWorld, runMixedWorld, runPartitionWorld, runSctpWorld } =
+const { runCallWorld, runCommitWorld, runFailureWorld, runMixedWorld, runPartitionWorld, runSctpWorld } =
   await import('@rserpool/testkit');
 const { WorldViolation } = await import('@rserpool/world');
 const runWorld = {
   mixed: (seed) => runMixedWorld(seed, { minutes: length }),
   partitions: (seed) => runPartitionWorld(seed),
+  failures: (seed) => runFailureWorld(seed),
   sctp: (seed) => runSctpWorld(seed, { length }),
   calls: (seed) => runCallWorld(seed, { seconds: length }),
   commits: (seed) => runCommitWorld(seed, { seconds: length }),

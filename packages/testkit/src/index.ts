@@ -20,3 +20,4 @@ export { noCounts, sctpCountNames } from './sctp-world/sctp-world-statistics.ts'
 export type { SctpWorldCounts } from './sctp-world/sctp-world-statistics.ts';
 export { enumeratedPartitions } from './partition-world/partition-plan.ts';
 export * from './partition-world/run-partition-world.ts';
+export { failureCells, runFailureWorld } from './failure-table/run-failure-world.ts';

@@ -26,6 +26,8 @@ export interface ElementProcessOptions
   readonly pool: string;
   /** Hosts of the configured registrars; none where announces are to be heard. */
   readonly registrars: readonly string[];
+  /** The addresses that it registers. Default: those of its host. */
+  readonly serviceAddresses?: readonly string[];
   /** Default: {@link plainCookies}. */
   readonly seal?: CookieSeal;
   /** Default: a {@link CountingService}. */
@@ -51,6 +53,7 @@ export class ElementProcess extends WorldProcess {
     super(world, name, options);
     this.options = options;
     const end = this.asapEnd;
+    const serve = this.endpoint(servicePort, 'data-control');
     const connectRegistrar = tappedConnector(
       this.asapTap,
       world.asap.connector(end, this.endpoint(ownAsapPort)),
@@ -62,7 +65,7 @@ export class ElementProcess extends WorldProcess {
         ...options,
         poolHandle: poolHandle(options.pool),
         registrars: this.places(options.registrars, asapPort, options),
-        userTransport: this.endpoint(servicePort, 'data-control'),
+        userTransport: { ...serve, addresses: options.serviceAddresses ?? serve.addresses },
         asapTransport: this.endpoint(ownAsapPort),
       },
       (event) => this.emit(event),
@@ -70,7 +73,6 @@ export class ElementProcess extends WorldProcess {
     this.service = this.#newService();
     world.asap.listen(end, this.endpoint(ownAsapPort), tappedAcceptor(this.asapTap, this.engine.acceptAsap));
     if (options.hearsAnnounces !== false) this.#hearAnnounces(end);
-    const serve = this.endpoint(servicePort, 'data-control');
     void world.sessions
       .port(this.node)
       .listen(serve, (association) => this.service.accept(this.tapped(association)));

@@ -1,0 +1,68 @@
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { build } from 'esbuild';
+import { failureTable, healthy } from '../../packages/testkit/src/failure-table/table.ts';
+import { readOptions, refuse } from '../../scripts/command-line.ts';
+import { kinds } from './programs/pools.ts';
+import { RealSite } from './real-site.ts';
+
+const help = `Runs the table of server failures against sessions, RPC, the gateway, SARA and run. It needs root, nftables and a build.
+
+  npx tsx test/failure-table/main.ts [OPTIONS]
+
+Options
+  --transport NAME   sctp-udp (default), tcp or tls
+  --row TEXT         only the rows whose names contain this; can be repeated
+  --client NAME      only this one of ${kinds.join(', ')}; can be repeated
+  --checkout PATH    try the packages of another built checkout
+
+Exit code 1: a client has failed a row; 2: wrong options.
+`;
+
+const { transport, row, client, checkout } = readOptions(help, {
+  transport: { type: 'string', default: 'sctp-udp' },
+  checkout: { type: 'string', default: join(import.meta.dirname, '../..') },
+  client: { type: 'string', multiple: true, default: [...kinds] },
+  row: { type: 'string', multiple: true, default: [''] },
+});
+const chosen = kinds.filter((kind) => client.includes(kind));
+if (chosen.length < client.length) refuse(`--client: expected some of ${kinds.join(', ')}`);
+const rows = Object.entries(failureTable).filter(([name]) => row.some((part) => name.includes(part)));
+if (rows.length === 0) refuse(`--row: expected one of ${Object.keys(failureTable).join(', ')}`);
+if (!['sctp-udp', 'tcp', 'tls'].includes(transport)) refuse('--transport: expected sctp-udp, tcp or tls');
+
+// It also takes the scratch folders that killed servers leave behind.
+const folder = mkdtempSync(join(tmpdir(), 'rserpool-failure-table-'));
+process.once('exit', () => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
+symlinkSync(resolve(checkout, 'node_modules'), join(folder, 'node_modules'));
+await build({
+  entryPoints: ['client', 'registrars', 'server'].map((name) =>
+    join(import.meta.dirname, `programs/${name}.ts`),
+  ),
+  outdir: folder,
+  outExtension: { '.js': '.mjs' },
+  bundle: true,
+  packages: 'external',
+  platform: 'node',
+  format: 'esm',
+});
+const keyFile = join(folder, 'keys.psk');
+writeFileSync(keyFile, `tests:${randomBytes(32).toString('hex')}\n`, { mode: 0o600 });
+const network = transport === 'tls' ? { RSERPOOL_TLS_PSK_FILE: keyFile } : { RSERPOOL_TRANSPORT: transport };
+
+for (const [name, phases] of rows) {
+  const site = new RealSite(folder, { ...network, TMPDIR: folder, CLIENTS: chosen.join() });
+  try {
+    await site.open(chosen);
+    for (const phase of [healthy, ...phases]) {
+      const problems = await site.check(phase);
+      console.log(`${problems.length === 0 ? 'ok    ' : 'FAILED'} ${name}, ${phase.name}`);
+      for (const problem of problems) console.log(`         ${problem}`);
+      if (problems.length > 0) process.exitCode = 1;
+    }
+  } finally {
+    await site.close();
+  }
+}
