@@ -68,7 +68,7 @@ module.exports = {
           '^packages/run/src/jobs/',
           '^packages/gateway/src/engines/',
           '^packages/sara/src/(sessions|protocols|admission|selection)/',
-          '^packages/sara/src/(recovery/partner|availability/server-health)',
+          '^packages/sara/src/(recovery/partner|recovery/address-claim|availability/server-health)',
           '^packages/sctp/src/(port|packet|chunks|parameters|causes|association|endpoint|extensions)/',
         ],
       },

@@ -285,3 +285,15 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The server {{ if $labels.server }}{{ $labels.server }} on {{ $labels.host }} {{ end }}at {{ $labels.instance }} does not answer
+
+  - name: rserpool-sara
+    rules:
+      # Both dispatchers of one virtual IP run, since they are scraped, and at least one of them does not hear the other.
+      - alert: DispatchersSplit
+        expr: >-
+          count by (job, address) (rserpool_sara_partner_connected) > 1
+          and min by (job, address) (rserpool_sara_partner_connected) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Both SARA dispatchers of {{ $labels.address }} run, but they do not reach each other

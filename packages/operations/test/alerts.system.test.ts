@@ -49,6 +49,8 @@ const membership = ({ connected = '1x20', registered = '1x20', ready = '1x20' })
   [ofServer('registered', '0x2')]: registered,
   [ofServer('ready', '0x2')]: ready,
 });
+const partnerOf = (instance: string, address = '10.9.0.100:5060'): string =>
+  `rserpool_sara_partner_connected{instance="${instance}",address="${address}"}`;
 const [many, few] = ['0+1000x20', '0+2x20'];
 const unreachable = 'server_unreachable_seconds{pool="orders",server="0x2",host="b"}';
 
@@ -122,6 +124,10 @@ const situations: readonly (readonly [
   [undefined, membership({ registered: '0x20', ready: '0x20' })],
   ['ServerDown', { 'up{job="rserpool-servers",instance="0x2"}': '0x20' }],
   ['ServerDown', { 'up{job="rserpool-servers",instance="never-seen"}': '0x20' }],
+  ['DispatchersSplit', { [partnerOf('a')]: '1x10 0x10', [partnerOf('b')]: '1x10 0x10' }],
+  [undefined, { [partnerOf('a')]: '1x20', [partnerOf('b')]: '1x20' }],
+  [undefined, { [partnerOf('a')]: '1x10 0x10', [partnerOf('b')]: gone }],
+  [undefined, { [partnerOf('a')]: '0x20', [partnerOf('b', '10.9.0.101:5060')]: '0x20' }],
   ['ReloadFailed', { reload_failed: '1x20' }],
   ['AccessDenied', { access_denials_total: '0x15 1x5' }],
   ['AccessDenied', { scope_conflicts_total: '0x15 1x5' }],

@@ -14,18 +14,20 @@ import { sourceTest } from './forwarding/allowed-sources.ts';
 import type { DataPlane, DataPlaneOptions } from './forwarding/data-plane.ts';
 import { dataPlaneFor, whyUnusable } from './forwarding/data-planes.ts';
 import { SipDns, systemDns } from './forwarding/sip-dns.ts';
+import { AddressProbe } from './recovery/address-probe.ts';
 import { untilHandedOver, untilSuccessorListens } from './recovery/handover.ts';
-import type { Partnership, PartnershipEvents } from './recovery/partnership.ts';
+import type { Partnership, PartnershipEvents, SharedAddress } from './recovery/partnership.ts';
 import type { Replication } from './recovery/replication.ts';
 import { joinPartner } from './recovery/second-dispatcher.ts';
 import type { PartnerOptions } from './recovery/second-dispatcher.ts';
 import { Service } from './recovery/service.ts';
+import { addressText } from './sessions/address.ts';
 import { callKey } from './sessions/call.ts';
 import type { Call, EndReason } from './sessions/call.ts';
 import { recordOf } from './sessions/call-record.ts';
 import type { CallDetailRecord } from './sessions/call-record.ts';
 import { CallTable } from './sessions/call-table.ts';
-import type { DispatcherHost } from './sessions/protocol.ts';
+import type { AddressState, DispatcherHost } from './sessions/protocol.ts';
 import { registrationsByServer, serverStatus } from './status.ts';
 import type { DispatcherStatus, ServerStatus } from './status.ts';
 
@@ -86,6 +88,7 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
     this.#plane = dataPlaneFor({
       options: { ...saraRulesOf(options.user).options, ...options },
       hasPartner: options.partner !== undefined,
+      onProbe: () => this.#partnership?.onProbe() ?? false,
       hostWith: (transmitter) => Object.assign(this.#newHost(), transmitter),
       onCall: (call) => replica()?.onCall(call),
       onCallGone: (call) => replica()?.onCallGone(callKey(call)),
@@ -95,13 +98,13 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
       ...options,
       question: questions[options.protocol ?? 'sip'],
       log: options.user?.log ?? silent,
-      onAnswer: () => this.#partnership?.onAnswer(),
+      onAnswer: (reachesAddress) => this.#partnership?.onAnswer(reachesAddress),
+      isDisplaced: () => this.#isDisplaced,
     });
     this.#service = new Service(this.#plane, {
       log: options.user?.log ?? silent,
       isActive: () => this.#isActive(),
-      isPartnerServing: () =>
-        this.#partnership?.partner.state === 'active' && this.#partnership.isPartnerListening !== false,
+      partnership: () => this.#partnership,
       onObstacle: (obstacle) => this.#onObstacle(obstacle),
     });
   }
@@ -121,7 +124,7 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
     ];
     this.#endings.push(() => timers.forEach(clearInterval));
     this.#refresh();
-    if (partner === undefined) await this.#serve('it has no partner');
+    if (partner === undefined) await this.#serve('it has no partner', 'startup');
     else await this.#findPartner(partner);
   }
 
@@ -144,6 +147,7 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
       ...(obstacle !== undefined && { obstacle }),
       partner: this.#partnership?.partner,
       isStandbyReady: this.#partnership?.isStandbyReady ?? false,
+      address: addressText(this.#options.address),
       pool: this.#options.pool,
       load: this.#load,
       servers: this.#serverStatus(),
@@ -191,6 +195,15 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
     return role === 'active' && !this.#service.isReady ? 'starting' : role;
   }
 
+  get #addressState(): AddressState {
+    const state = this.#partnership?.addressState ?? 'own';
+    return state === 'own' && this.#service.isCutOff ? 'unconfirmed' : state;
+  }
+
+  get #isDisplaced(): boolean {
+    return this.#partnership?.addressState === 'displaced';
+  }
+
   #newHost(): DispatcherHost {
     const { user, allow, sourceLimitExempt = [], trunkNetworks = [], address } = this.#options;
     const dns = new SipDns(systemDns(isIP(address.host)));
@@ -198,11 +211,14 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
       dateMs: () => Date.now(),
       isActive: () => this.#isActive(),
       mayLackCalls: () => this.#partnership?.mayLackCalls ?? false,
+      addressState: () => this.#addressState,
       isAllowed: sourceTest(allow),
       isExempt: sourceTest(sourceLimitExempt),
       isTrunk: sourceTest(trunkNetworks),
-      findServers: (onFound) =>
-        void this.#servers.forCall().then((servers) => onFound(this.#plane.usable(servers))),
+      findServers: (onFound) => {
+        this.#partnership?.onRequest();
+        void this.#servers.forCall().then((servers) => onFound(this.#plane.usable(servers)));
+      },
       knownServers: () => this.#servers.known,
       isDead: (elementId) => this.#isDead(elementId),
       lookUp: (uri, onFound) => void dns.find(uri).then(onFound),
@@ -221,9 +237,10 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
       ? calls
       : new CallTable(host, { onCall: ignore, onCallGone: ignore, onPortsFree: ignore });
     const events: Omit<PartnershipEvents, 'send'> = {
+      address: this.#sharedAddress(),
       onActive: (reason) => {
         const isStartup = !this.#hasServed && this.#partnership?.hasYielded !== true;
-        this.#serve(reason).catch((error: unknown) => {
+        this.#serve(reason, isStartup ? 'startup' : 'takeover').catch((error: unknown) => {
           if (isStartup) this.emit('error', error instanceof Error ? error : new Error(String(error)));
         });
       },
@@ -242,14 +259,28 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
     if (this.#service.obstacle !== undefined) this.#onObstacle(this.#service.obstacle);
   }
 
+  #sharedAddress(): SharedAddress {
+    const { protocol, blindMs, returnHost } = this.#plane;
+    const probe = new AddressProbe(this.#options.address, (result) =>
+      this.#partnership?.onProbeResult(result),
+    );
+    this.#endings.push(() => probe.close());
+    const packets = (): number => protocol.calls.clientPackets;
+    return {
+      clientMedia: returnHost === undefined ? undefined : { packets, blindMs },
+      probe: () => probe.ask(),
+      announce: () => this.#service.announce(),
+    };
+  }
+
   #leavePartner(): void {
     this.#partnership?.stop();
     this.#closeLink?.();
     this.#closeLink = undefined;
   }
 
-  async #serve(reason: string): Promise<void> {
-    if (!(await this.#service.open())) return;
+  async #serve(reason: string, occasion: 'startup' | 'takeover'): Promise<void> {
+    if (!(await this.#service.open(occasion))) return;
     this.#hasServed = true;
     this.#partnership?.onListening();
     this.#onServing(reason);
@@ -283,7 +314,7 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
       probe.ask(isServing ? this.#plane.returnHost : undefined);
       if (isServing && this.#isDead(elementId)) this.#onDead(probe);
       else this.#lost.delete(probe);
-      if (!isServing || (counts.of(elementId)?.subscription ?? 0) === 0) continue;
+      if (!isServing || this.#isDisplaced || (counts.of(elementId)?.subscription ?? 0) === 0) continue;
       if ((probe.state.isGone && this.#isDead(elementId)) || this.#servers.isDrained(probe, counts))
         this.#plane.protocol.endSubscriptions?.(elementId);
     }
@@ -299,7 +330,8 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
   }
 
   #isDead(elementId: number): boolean {
-    return this.#servers.healthOf(elementId) === 'dead' && this.#partnership?.reaches(elementId) !== true;
+    if (this.#service.isCutOff) return false;
+    return this.#servers.healthOf(elementId) === 'dead' && this.#partnership?.mayReach(elementId) !== true;
   }
 
   #onDead(probe: ServerProbe): void {

@@ -34,6 +34,8 @@ export const statusSchema = z.object({
   partner: z.object({ state: z.enum([...roles, 'absent']), version: z.number().optional() }).optional(),
   /** Whether the standby, this one or the other, could take over without losing a call. */
   isStandbyReady: z.boolean().optional(),
+  /** The `host:port` at which it serves. Missing before release 0.7. */
+  address: z.string().optional(),
   pool: z.string(),
   /** The part of the time in which it is busy. */
   load: z.number(),

@@ -8,6 +8,7 @@ export function testHost(base: Host, given: Partial<DispatcherHost>): Dispatcher
     dateMs: () => base.nowMs(),
     isActive: () => true,
     mayLackCalls: () => false,
+    addressState: () => 'own',
     isAllowed: () => true,
     isExempt: () => false,
     isTrunk: () => false,

@@ -87,6 +87,13 @@ export function dispatcherMetrics(read: () => DispatcherStatus): Registry {
   add('standby_ready', '1 if a standby could take over without losing a call', [], ({ isStandbyReady }) => [
     [{}, isStandbyReady === true ? 1 : 0],
   ]);
+  add(
+    'partner_connected',
+    '1 if this dispatcher hears the other one of its pair; missing without a partner',
+    ['address'],
+    ({ partner, address = '' }) =>
+      partner === undefined ? [] : [[{ address }, partner.state === 'absent' ? 0 : 1]],
+  );
   add('registrations', 'Contacts that are registered through the dispatcher', [], ({ registrations = 0 }) => [
     [{}, registrations],
   ]);

@@ -15,8 +15,13 @@ export interface ServerProbeOptions extends HealthOptions {
   /** Undefined for a protocol in which we cannot ask: then a connection that opens is an answer. */
   readonly question: Question | undefined;
   readonly log: Log;
-  /** A server has answered, or its machine has said that it is gone. */
-  readonly onAnswer: () => void;
+  /**
+   * A server has answered, or its machine has said that it is gone.
+   * @param reachesAddress whether it answers the dispatcher's address too; undefined if it is not asked from there
+   */
+  readonly onAnswer: (reachesAddress?: boolean) => void;
+  /** Whether the other dispatcher may be getting the packets for that address. */
+  readonly isDisplaced?: () => boolean;
 }
 
 /**
@@ -45,7 +50,7 @@ export class ServerProbe {
       onAnswer: (data) => {
         problems.onSuccess();
         this.state.onAnswer(/^\S+ 503/.test(data?.toString('latin1', 0, 16) ?? ''));
-        options.onAnswer();
+        options.onAnswer(this.#returnLine && this.#unreturned <= 1); // one answer may be under way
       },
       onClosed: () => {
         this.state.onClosed();
@@ -79,8 +84,10 @@ export class ServerProbe {
       this.#returnLine.ask();
     }
     const { health } = this;
+    const isDisplaced = health === 'unreachable' && this.#options.isDisplaced?.() === true;
+    const text = isDisplaced ? displacedText : texts[health];
     if (health !== this.#logged)
-      log(health === 'up' ? 'info' : 'warn', texts[health], { server: addressText(this.server) });
+      log(health === 'up' ? 'info' : 'warn', text, { server: addressText(this.server) });
     this.#logged = health;
   }
 
@@ -95,6 +102,9 @@ export class ServerProbe {
     this.#unreturned = 0;
   }
 }
+
+const displacedText =
+  "a server does not answer the dispatcher's address: the other dispatcher holds it too, or the server has no route there";
 
 const texts: Readonly<Record<Health, string>> = {
   up: 'a server takes calls again',

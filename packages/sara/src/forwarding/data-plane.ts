@@ -38,6 +38,8 @@ export interface DataPlaneContext {
   readonly options: DataPlaneOptions;
   /** Whether a standby has to hear of each change before anybody else does. */
   readonly hasPartner: boolean;
+  /** The partner probes the virtual IP. @returns whether to answer */
+  readonly onProbe: () => boolean;
   hostWith(transmitter: Partial<Transmitter>): DispatcherHost;
   onCall(call: Call): void;
   onCallGone(call: Call): void;

@@ -26,7 +26,7 @@ export interface MovingAddressOptions {
   /** The machine has the address only while this table exists. */
   readonly rules: NftTable | undefined;
   readonly log: Log;
-  /** `problem` or `isHeld` may have changed. */
+  /** `problem`, `carrierProblem` or `isHeld` may have changed. */
   readonly onChange: () => void;
 }
 
@@ -34,6 +34,8 @@ export interface MovingAddressOptions {
 export class MovingAddress {
   /** Why this machine has lost the address, or could not take it. */
   problem: string | undefined;
+  /** Set while the interface has no carrier. The address can be held all the same. */
+  carrierProblem: string | undefined;
   readonly #options: MovingAddressOptions;
   readonly #prefix: string;
   readonly #announcer: AddressAnnouncer;
@@ -51,6 +53,7 @@ export class MovingAddress {
   /** Index and hardware address of the interface. */
   #link = '';
   #announced = 0;
+  #hasHadCarrier = false;
 
   private constructor(options: MovingAddressOptions, announcer: AddressAnnouncer) {
     const { host, log } = (this.#options = options);
@@ -88,6 +91,11 @@ export class MovingAddress {
     this.#isWanted = isWanted;
     this.#announced = 0;
     this.update();
+  }
+
+  /** Tells the neighbours once more, if this machine has the address. */
+  announceAgain(): void {
+    if (this.isHeld) this.#announce();
   }
 
   release(): void {
@@ -151,18 +159,20 @@ export class MovingAddress {
       if ((await owner.ip(`address delete ${address}`).catch(() => '')) === undefined) return;
       this.#address = 'absent';
     }
-    const link = await owner.ip(`-oneline link show dev ${interfaceName}`);
+    const link = await owner.ip(`-oneline -details link show dev ${interfaceName}`);
     if (link === undefined) return;
     this.#checkLink(link);
     const isWanted = this.#isWanted;
     if (isWanted?.() === true && owner.rules === this.#options.rules?.owner) {
       if (this.#address === 'absent') this.#address = 'unknown';
-      const lifetime = `valid_lft ${lifetimeSeconds} preferred_lft ${lifetimeSeconds}`;
+      const isIpv6 = this.#options.host.includes(':');
+      // Other programs must not send from an address that moves, and they avoid a deprecated one (RFC 6724 section 5, rule 3).
+      const lifetime = `valid_lft ${lifetimeSeconds} preferred_lft ${isIpv6 ? 0 : lifetimeSeconds}`;
       // With IPv6, the kernel would look for a second for another machine that has the address.
-      const flags = this.#options.host.includes(':') ? ' nodad' : '';
+      const flags = isIpv6 ? ' nodad' : '';
       if ((await owner.ip(`address replace ${address} ${lifetime}${flags}`)) === undefined) return;
       if (this.#isWanted === isWanted) this.#address = 'held';
-      this.#announce();
+      if (this.#announced < announcements) this.#announce();
     }
     this.problem = undefined;
     this.#silentIntervals = 0;
@@ -193,16 +203,23 @@ export class MovingAddress {
     return undefined;
   }
 
-  /** @param text as `ip -oneline link show` prints it @throws Error if the interface is down */
+  /** @param text as `ip -oneline -details link show` prints it @throws Error if the interface is down */
   #checkLink(text: string): void {
-    if (!/<(?:[^>]*,)?UP[,>]/.test(text)) throw new Error(`${this.#options.interfaceName} is down`);
+    const { interfaceName } = this.#options;
+    const flags = /<([^>]*)>/.exec(text)?.[1]?.split(',') ?? [];
+    if (!flags.includes('UP')) throw new Error(`${interfaceName} is down`);
+    const hasCarrier = flags.includes('LOWER_UP') && !flags.includes('NO-CARRIER');
+    this.#hasHadCarrier ||= hasCarrier;
+    // A routed address may be parked on a bridge without ports, or on a similar device that never has a carrier.
+    const isParked = !this.#hasHadCarrier && /\\\s+(?:bridge|tun|dummy) /.test(text);
+    this.carrierProblem = hasCarrier || isParked ? undefined : `${interfaceName} has no carrier`;
     const link = `${Number.parseInt(text)} ${/ link\/\S+ (\S+)/.exec(text)?.[1] ?? ''}`;
-    if (link !== this.#link) this.#announced = 0;
+    if (link !== this.#link || this.carrierProblem !== undefined) this.#announced = 0;
     this.#link = link;
   }
 
   #announce(): void {
-    if (this.#announced >= announcements || this.#isClosed || this.#isWanted?.() !== true) return;
+    if (this.#isClosed || this.#isWanted?.() !== true) return;
     try {
       this.#announcer.announce(this.#options.host);
       this.#announced++;

@@ -5,12 +5,15 @@ import type { PartnerMessage } from './partner-messages.ts';
 import type { Partnership } from './partnership.ts';
 
 const reconnectMs = 100;
+const noAnswer = 'it does not answer; check its host, the network and the firewall';
 
 /**
  * The connections between two dispatchers: each opens one, so that both find the other soon after a start. Messages go over the latest one, on which a new list
  * of calls comes first.
  */
 export class PartnerLink {
+  /** Why the last attempt to connect has failed. */
+  failure = noAnswer;
   readonly #host: Host;
   readonly #transport: Pick<TransportPort, 'connect'>;
   readonly #partner: MessageTransport;
@@ -66,6 +69,8 @@ export class PartnerLink {
       this.#handler(
         () => association,
         () => {
+          this.failure = whyEnded(association);
+          this.#partnership.onUnreachable(association.wasRefused === true);
           if (!this.#isClosed) this.#host.setTimer(reconnectMs, () => this.#connect());
         },
       ),
@@ -111,4 +116,9 @@ export class PartnerLink {
     }
     this.#partnership.onMessage(message);
   }
+}
+
+function whyEnded({ denial, tlsFailure = denial, wasRefused }: Association): string {
+  if (tlsFailure !== undefined) return `${tlsFailure}; check that both have the same --partner-keys`;
+  return wasRefused === true ? 'the connection is refused; check its process and the firewall' : noAnswer;
 }

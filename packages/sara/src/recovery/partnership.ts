@@ -2,6 +2,9 @@ import type { Host } from '@rserpool/core';
 import type { SipServer } from '../sessions/call.ts';
 import { retransmissionMs } from '../sessions/call-table.ts';
 import type { CallTable } from '../sessions/call-table.ts';
+import type { AddressState } from '../sessions/protocol.ts';
+import { AddressClaim } from './address-claim.ts';
+import type { ClientMedia, Separation } from './address-claim.ts';
 import { replicationVersion } from './partner-messages.ts';
 import type { PartnerMessage, Role } from './partner-messages.ts';
 import { Replication } from './replication.ts';
@@ -22,7 +25,21 @@ export interface PartnershipEvents {
   onServers?(pool: readonly SipServer[]): void;
   /** Sends a message if there is a connection, which may be a new one since `onConnected`. */
   send(message: PartnerMessage): void;
+  /** Without this, only the connection says whether the partner serves. */
+  readonly address?: SharedAddress;
 }
+
+/** The virtual IP, as a partnership uses it. */
+export interface SharedAddress {
+  readonly clientMedia: ClientMedia | undefined;
+  /** Asks whether a dispatcher serves there. A result goes to {@link Partnership.onProbeResult}. */
+  probe(): void;
+  /** Tells the neighbours once that this host has it. */
+  announce(): void;
+}
+
+/** 'closed': the host that has the address says that no process has the port. */
+export type ProbeResult = 'served' | 'closed';
 
 /** What one dispatcher knows of the other. */
 export interface PartnerStatus {
@@ -44,6 +61,12 @@ const wakeMs = 150;
 const deadMs = 10_000;
 /** Both notice a server that dies or comes back within this time of each other. */
 const worseMs = 1_000;
+/** The virtual IP is probed when two heartbeats are missing. */
+const probeAfterMs = 2 * aliveIntervalMs;
+/** A firewall can reset a connection too. A partner that lives has this long to answer a probe then. */
+const lastProbeMs = 20;
+/** A takeover raises the epoch by at most two. The dispatcher that has kept the calls meanwhile must stay ahead. */
+const defenceEpochs = 3;
 /** Packet counts are copied every five seconds. */
 const beatsPerCount = 100;
 
@@ -58,6 +81,9 @@ export function timesFor(takeoverMs = defaultTakeoverMs): Times {
  * Whoever was stopped for a while may neither serve, since the other one does by now, nor take over, since the silence was its own. So each watches
  * its own clock. The same is true for one whose network cable was pulled, so each listens to the servers too.
  *
+ * Silence on their connection is no proof of death: the standby then probes the virtual IP, and waits for as long as that is answered. If
+ * that way is cut too, both serve, and {@link AddressClaim} decides who gets the traffic.
+ *
  * One that cannot serve, as without its network interface, is 'starting' until it can. So its partner, of any release, takes over
  * from it, and neither hands over to it nor counts it as a standby.
  */
@@ -69,6 +95,7 @@ export class Partnership {
   hasYielded = false;
   readonly #host: Host;
   readonly #options: PartnershipOptions;
+  readonly #calls: CallTable;
   readonly #events: PartnershipEvents;
   #times: Times;
   #role: Role = 'starting';
@@ -99,12 +126,24 @@ export class Partnership {
   #reachedByPartner: readonly number[] = [];
   #worseSinceMs = Infinity;
   #beats = 0;
+  /** Set at each takeover. */
+  #claim: AddressClaim | undefined;
+  /** When a probe of the virtual IP was last answered, by either dispatcher. */
+  #probedAtMs = -Infinity;
+  /**
+   * What has become of the partner since its last message. 'closing': its connection has ended, and the last probe is under way. 'dead'
+   * also stands for one that was never heard. 'serving': it has served on without a connection, so this one's copy is outdated.
+   */
+  #fate: 'unknown' | 'closing' | 'dead' | 'serving' = 'dead';
+  /** Names the separation for which the epoch has been raised. */
+  #defendedSinceMs: number | undefined;
 
   constructor(host: Host, options: PartnershipOptions, calls: CallTable, events: PartnershipEvents) {
     this.#host = host;
     this.#options = options;
     this.#times = timesFor(options.takeoverMs);
     this.#events = events;
+    this.#calls = calls;
     this.replication = new Replication(
       host,
       calls,
@@ -140,6 +179,32 @@ export class Partnership {
     return !this.#hasAllCalls && this.#host.nowMs() - this.#servesSinceMs < retransmissionMs;
   }
 
+  /** Whether the packets for the virtual IP come to this dispatcher, if it serves. */
+  get addressState(): AddressState {
+    return this.#role === 'active' ? (this.#claim?.state ?? 'own') : 'own';
+  }
+
+  /** Whether the partner lives, although it has no connection to this one. */
+  get isSplit(): boolean {
+    return this.partner.state === 'absent' && this.#host.nowMs() - this.#probedAtMs < this.#times.cutOffMs;
+  }
+
+  /** Whether the partner may take over if this one yields. */
+  get mayBeReplaced(): boolean {
+    return this.#hasPartner && this.partner.state !== 'starting';
+  }
+
+  /** Set while this one serves, and the partner may do so too. */
+  get #separation(): Separation | undefined {
+    if (this.#role !== 'active' || this.#host.nowMs() - this.#toldAtMs < this.#times.takeoverMs)
+      return undefined;
+    return {
+      sinceMs: this.#toldAtMs,
+      mayPartnerLive: this.#fate !== 'dead',
+      hearsServers: this.#host.nowMs() - (this.#answeredAtMs ?? Infinity) < this.#times.cutOffMs,
+    };
+  }
+
   /** It takes no further part. */
   stop(): void {
     this.#isStopped = true;
@@ -159,13 +224,51 @@ export class Partnership {
     this.#tell();
   }
 
-  /** A server has answered this dispatcher, so its network works. */
-  onAnswer(): void {
+  /** The partner probes the virtual IP. @returns whether this dispatcher serves */
+  onProbe(): boolean {
+    if (!this.isActive()) return false;
+    this.#hasPartner = true;
+    this.#probedAtMs = this.#host.nowMs();
+    return true;
+  }
+
+  onProbeResult(result: ProbeResult): void {
+    if (this.#isStopped || this.isActive()) return;
+    if (result === 'closed') {
+      this.#onLastProbeFailed();
+      return;
+    }
+    this.#hasPartner = true;
+    this.#probedAtMs = this.#host.nowMs();
+    this.#heardAtMs = Math.max(this.#heardAtMs, this.#probedAtMs);
+    if (!this.isSplit) return;
+    this.#fate = 'serving';
+    this.#hasAllCalls = this.replication.isInStep = false;
+    this.hasYielded = true;
+  }
+
+  /** A client wants a server. */
+  onRequest(): void {
+    this.#claim?.onRequest();
+  }
+
+  /**
+   * A server has answered this dispatcher, so its network works.
+   * @param reachesAddress whether that server answers the virtual IP too; undefined if it is not asked from there
+   */
+  onAnswer(reachesAddress?: boolean): void {
+    if (reachesAddress !== undefined) this.#claim?.onAnswer(reachesAddress);
     const nowMs = (this.#answeredAtMs = this.#host.nowMs());
     if (this.#role !== 'active' || this.#isProven || nowMs - this.#servesSinceMs >= this.#times.startMs)
       return;
     this.#isProven = true;
     this.#epoch++;
+  }
+
+  /** An attempt to connect to the partner has failed. @param wasRefused whether its host has said that nobody listens */
+  onUnreachable(wasRefused: boolean): void {
+    const hasBeenHeard = this.#toldAtMs > -Infinity;
+    if (hasBeenHeard && this.#separation !== undefined) this.#fate = wasRefused ? 'dead' : 'unknown';
   }
 
   /** The partner's connection has ended. */
@@ -182,9 +285,15 @@ export class Partnership {
       this.#heardAtMs = nowMs;
       if (this.#role === 'standby') this.#role = 'starting';
     } else if (nowMs - this.#toldAtMs < takeoverMs) {
-      // Its process is dead. If we heard nothing from it before, that may not be so: connections also end because of silence.
+      // Its process seems dead. If we heard nothing from it before, that may not be so: connections also end because of silence.
       this.#hasPartner = false;
-      if (this.#role === 'standby') this.#serve('the other dispatcher has died');
+      this.#fate = 'closing';
+      const { address } = this.#events;
+      if (this.#role === 'standby' && address !== undefined) {
+        address.probe();
+        // The second timer lets a process that was kept waiting read the answer first.
+        this.#host.setTimer(lastProbeMs, () => this.#host.setTimer(1, () => this.#onLastProbeFailed()));
+      } else this.#onLastProbeFailed();
     }
   }
 
@@ -216,7 +325,12 @@ export class Partnership {
     this.#tell();
   }
 
-  /** Whether a server answers the partner. It is not dead then, whatever this one hears. */
+  /** Whether a server's calls may go on through the partner. The server is not dead then, whatever this one hears. */
+  mayReach(elementId: number): boolean {
+    return this.reaches(elementId) || this.addressState === 'displaced';
+  }
+
+  /** Whether a server answers the partner. */
   reaches(elementId: number): boolean {
     return this.partner.state !== 'absent' && this.#reachedByPartner.includes(elementId);
   }
@@ -239,6 +353,9 @@ export class Partnership {
   onMessage(message: PartnerMessage): void {
     if (this.#isStopped) return;
     this.#checkSleep();
+    const isRival = message.type === 'alive' && message.role === 'active';
+    if (isRival || this.#separation !== undefined) this.#claim?.onReunion();
+    this.#fate = 'unknown';
     this.#hasPartner = true;
     this.#toldAtMs = this.#host.nowMs();
     // Its next 'alive' may wait behind a long list.
@@ -272,6 +389,14 @@ export class Partnership {
     return true;
   }
 
+  #onLastProbeFailed(): void {
+    if (this.#isStopped || this.#fate !== 'closing') return;
+    this.#checkSleep();
+    this.#fate = 'dead';
+    const hasSlept = this.#wokeAtMs > this.#toldAtMs;
+    if (this.#role === 'standby' && !hasSlept) this.#serve('the other dispatcher has died');
+  }
+
   #onAlive({ id, role, epoch, takeoverMs = defaultTakeoverMs }: PartnerMessage & { type: 'alive' }): void {
     // A dispatcher that wakes has to know whether the other one has taken over.
     const commonMs = Math.min(takeoverMs, this.#options.takeoverMs ?? defaultTakeoverMs);
@@ -295,7 +420,9 @@ export class Partnership {
     if (this.#isStopped) return;
     this.#checkSleep();
     this.#checkNetwork();
-    const silenceMs = this.#host.nowMs() - this.#heardAtMs;
+    // An outdated copy is the last resort, so a partner that has only paused gets time to serve again.
+    const graceMs = this.#fate === 'serving' ? this.#times.cutOffMs : 0;
+    const silenceMs = this.#host.nowMs() - this.#heardAtMs - graceMs;
     const isProven = this.#answeredAtMs === undefined || this.#answeredAtMs > this.#heardAtMs + provenMs;
     // Without a whole copy, a needless takeover costs calls, and copying keeps both busy.
     const patienceMs = this.replication.list > 0 ? this.#times.takeoverMs : this.#times.startMs;
@@ -304,8 +431,19 @@ export class Partnership {
     else if (this.#role === 'standby' && silenceMs >= patienceMs && isProven)
       this.#serve('the other dispatcher does not answer');
     this.#tell();
+    if (this.#role === 'active') this.#defendAddress();
+    else if (this.#host.nowMs() - this.#toldAtMs >= probeAfterMs) this.#events.address?.probe();
     if (this.#role === 'active' && ++this.#beats % beatsPerCount === 0) this.replication.sendPackets();
     this.#host.setTimer(aliveIntervalMs, () => this.#beat());
+  }
+
+  #defendAddress(): void {
+    const before = this.addressState;
+    const defends = this.#claim?.update(this.#separation) === true;
+    if (before !== 'own' && this.addressState === 'own') this.#calls.restartClocks();
+    if (!defends || this.#defendedSinceMs === this.#toldAtMs) return;
+    this.#defendedSinceMs = this.#toldAtMs;
+    this.#epoch += defenceEpochs;
   }
 
   #tell(): void {
@@ -353,7 +491,8 @@ export class Partnership {
     const nowMs = this.#host.nowMs();
     const silenceMs = nowMs - this.#toldAtMs;
     if (this.#answeredAtMs === undefined || nowMs - this.#answeredAtMs < this.#times.cutOffMs) {
-      if (silenceMs >= Math.max(deadMs, this.#times.startMs)) this.#hasPartner = false;
+      const unseenMs = Math.min(silenceMs, nowMs - this.#probedAtMs);
+      if (unseenMs >= Math.max(deadMs, this.#times.startMs)) this.#hasPartner = false;
       return;
     }
     if (silenceMs < this.#times.cutOffMs || (this.#role === 'active' && !this.#hasPartner)) return;
@@ -370,6 +509,9 @@ export class Partnership {
     this.#epoch++;
     this.#servesSinceMs = this.#host.nowMs();
     this.#isProven = this.#isListening = false;
+    const { address } = this.#events;
+    this.#claim = address && new AddressClaim(this.#host, address.clientMedia, () => address.announce());
+    this.#claim?.update(this.#separation);
     this.#events.onActive(reason);
     if (isCopied) this.#tell();
     else this.onConnected();

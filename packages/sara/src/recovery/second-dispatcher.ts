@@ -1,9 +1,13 @@
-import { Network } from '@rserpool/pool';
+import { Network, silent } from '@rserpool/pool';
 import type { Log, NetworkOptions } from '@rserpool/pool';
+import { ProblemLog } from '../problem-log.ts';
 import type { CallTable } from '../sessions/call-table.ts';
 import { PartnerLink } from './partner-link.ts';
 import { Partnership, timesFor } from './partnership.ts';
 import type { PartnershipEvents, PartnershipOptions } from './partnership.ts';
+
+/** A partner that is absent at two checks in a row is logged. */
+const reportIntervalMs = 1_000;
 
 /** How the two dispatchers find and trust each other. */
 export interface PartnerOptions extends PartnershipOptions {
@@ -46,10 +50,29 @@ export async function joinPartner(
     link.close();
     throw error;
   });
+  const problems = new ProblemLog(log ?? silent, 'reach the other dispatcher');
+  let wasAbsent = false;
+  const timer = setInterval(() => {
+    const isAbsent = partnership.partner.state === 'absent';
+    if (!isAbsent) problems.onSuccess();
+    else if (wasAbsent) problems.onFailure(`${options.address}: ${link.failure}.${splitText(partnership)}`);
+    wasAbsent = isAbsent;
+  }, reportIntervalMs);
   return () => {
+    clearInterval(timer);
     link.close();
     endpoint.close();
   };
+}
+
+/** What is known of an absent partner. */
+function splitText({ isSplit, role, addressState }: Partnership): string {
+  if (addressState === 'displaced')
+    return ' The pair may be split: the servers do not reach this dispatcher at the virtual IP, so it ends no calls.';
+  if (!isSplit) return '';
+  return role === 'active'
+    ? ' The pair is split: the other dispatcher runs, but gets no copy of the calls.'
+    : ' The pair is split: the other dispatcher still serves at the virtual IP, so this one waits.';
 }
 
 /** A partner that is away is tried ten times a second, with the same result. */

@@ -76,6 +76,8 @@ export interface CallTableEvents {
 /** All sessions, and whose packets come to which port. Nothing here takes longer with more sessions, but for the walks. */
 export class CallTable {
   readonly counts = new SessionCounts();
+  /** Of all calls: how many packets of clients have passed {@link route}. */
+  clientPackets = 0;
   visitor: Visitor | undefined;
   /** Learns of a call that the other dispatcher has brought while this one serves. */
   onAdopted: ((call: Call) => void) | undefined;
@@ -256,6 +258,7 @@ export class CallTable {
       else if (side === 'server' || !isTrunk(call.client.host) || !isTrunk(from.host)) return undefined;
     }
     entry.packets[side]++;
+    if (side === 'client') this.clientPackets++;
     entry.mediaAtMs[side] = this.#host.nowMs();
     const other = stream[otherSide(side)];
     const to = other[kind];

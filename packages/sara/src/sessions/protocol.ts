@@ -53,6 +53,12 @@ export interface DispatcherOptions extends AdmissionOptions {
   readonly sourceHeader?: string;
 }
 
+/**
+ * Whether the packets for the virtual IP come to this dispatcher. If its partner is cut off from it, that one may get them: 'displaced'
+ * if the servers show that or nobody is heard at all, and 'unconfirmed' if nothing shows either.
+ */
+export type AddressState = 'own' | 'unconfirmed' | 'displaced';
+
 /** What a protocol needs from outside. */
 export interface DispatcherHost extends Host {
   /** Milliseconds since 1970, for records. */
@@ -61,6 +67,7 @@ export interface DispatcherHost extends Host {
   isActive(): boolean;
   /** Whether it has taken over without a whole copy, so that the other one may still bring calls. */
   mayLackCalls(): boolean;
+  addressState(): AddressState;
   /** Whether a client at this IP address may begin something. */
   isAllowed(host: string): boolean;
   /** Whether the limit for each source does not hold for this IP address. */

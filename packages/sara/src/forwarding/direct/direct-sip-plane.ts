@@ -1,5 +1,6 @@
 import type { Socket } from 'node:dgram';
 import { isIPv4 } from 'node:net';
+import { answerProbes } from '../../recovery/address-probe.ts';
 import type { Address } from '../../sessions/address.ts';
 import type { Call, SipServer } from '../../sessions/call.ts';
 import { DirectDispatcher, announcedFlows } from '../../sessions/sip/direct-dispatcher.ts';
@@ -27,6 +28,7 @@ export class DirectSipPlane implements DataPlane {
   readonly returnHost = undefined;
   readonly #address: Address;
   readonly #link: DirectLink;
+  readonly #onProbe: () => boolean;
   #sip: Socket | undefined;
   #reports: Socket | undefined;
   #datagrams = 0;
@@ -36,6 +38,7 @@ export class DirectSipPlane implements DataPlane {
   constructor(context: DataPlaneContext) {
     const { address, interface: device = '' } = context.options;
     this.#address = address;
+    this.#onProbe = context.onProbe;
     // A server would take what comes from the shared address for its own.
     const host = context.hostWith({
       sendSip: (data, to, side) => {
@@ -74,8 +77,7 @@ export class DirectSipPlane implements DataPlane {
   async serve(isWanted: () => boolean): Promise<void> {
     const [socket] = await openWhenFree([this.#address], false, isWanted);
     if (socket === undefined) return;
-    this.#sip = socket.on('message', (data, { address: host, port }) => {
-      const client = { host, port };
+    this.#sip = answerProbes(socket, this.#onProbe, (data, client) => {
       const take = (): void =>
         this.protocol.refusals.guard('malformed', client, () => this.#onSip(data, client));
       if (data.toString('latin1', 0, 4) === 'SIP/') setTimeout(take, reportDelayMs);

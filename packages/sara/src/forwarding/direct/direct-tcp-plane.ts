@@ -1,6 +1,9 @@
+import type { Socket } from 'node:dgram';
 import { isIPv4 } from 'node:net';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { FilterInstruction } from '@rserpool/transport';
+import { contestMs } from '../../recovery/address-claim.ts';
+import { answerProbes } from '../../recovery/address-probe.ts';
 import { addressText } from '../../sessions/address.ts';
 import type { Address } from '../../sessions/address.ts';
 import type { Call, SipServer } from '../../sessions/call.ts';
@@ -17,6 +20,7 @@ import { hostNumber, packetIn, senselessSegment, tcpFlag, tcpProtocol } from './
 const table = NftTable.name;
 /** How long a refused client may try to connect to the dispatcher instead. */
 const refusalMs = 30_000;
+const copyCheckMs = 100;
 /** In the header of TCP. */
 const flagsAt = 13;
 
@@ -33,11 +37,15 @@ export class DirectTcpPlane implements DataPlane {
   /** Explains a refusal. */
   readonly #listener: TcpListener | undefined;
   readonly #refused = new Set<string>();
+  readonly #context: DataPlaneContext;
+  /** Gets the partner's probes. */
+  #probed: Socket | undefined;
 
   constructor(context: DataPlaneContext) {
     const { address, interface: device = '', protocol } = context.options;
     const host = context.hostWith({});
     this.#address = address;
+    this.#context = context;
     this.#link = new DirectLink({
       address,
       device,
@@ -60,19 +68,25 @@ export class DirectTcpPlane implements DataPlane {
     return this.#link.table;
   }
 
-  open(): Promise<void> {
-    return this.#link.open();
+  async open(): Promise<void> {
+    await this.#link.open();
+    if (this.#context.hasPartner)
+      this.#link.set('unsure', [{ map: 'unsure', key: String(this.#address.port) }]);
   }
 
   async serve(isWanted: () => boolean): Promise<void> {
     const [socket] = await openWhenFree([this.#address], false, isWanted); // the machine has the address then
     if (socket === undefined) return;
-    socket.close();
+    if (this.#context.hasPartner && isWanted()) this.#probed = answerProbes(socket, this.#context.onProbe);
+    else socket.close();
     void this.#wake();
+    void this.#resumeResets(isWanted);
     await this.#listener?.listen();
   }
 
   standBy(): void {
+    this.#probed?.close();
+    this.#probed = undefined;
     this.#listener?.close();
   }
 
@@ -93,6 +107,17 @@ export class DirectTcpPlane implements DataPlane {
       this.#link.sendPacket(senselessSegment(this.#address, client), client.host);
       await nextTurn(); // a process that is busy for long would look like one that hangs
     }
+  }
+
+  /**
+   * A dispatcher that starts while it is cut off from its partner gets packets of that one's connections for a few seconds. Its
+   * kernel drops them until then, instead of resetting the connections.
+   */
+  async #resumeResets(isWanted: () => boolean): Promise<void> {
+    const { host } = this.protocol;
+    const endMs = host.nowMs() + contestMs;
+    while (isWanted() && host.mayLackCalls() && host.nowMs() < endMs) await sleep(copyCheckMs);
+    if (isWanted()) this.#link.set('unsure', []);
   }
 
   #onFrame(frame: Uint8Array): void {
@@ -147,12 +172,14 @@ add map ${table} media { type ipv4_addr . inet_service : ipv4_addr; }
 add map ${table} clients { typeof ${source} : ip saddr; }
 add set ${table} refused { type ipv4_addr . inet_service; }
 add set ${table} closed { type ipv4_addr . inet_service; }
+add set ${table} unsure { type inet_service; }
 add chain ${table} connections
 # A new connection from the port of a closed one gets a server anew.
 add rule ${table} connections tcp flags & (syn | ack) == syn ip saddr . tcp sport @closed drop
 add rule ${table} connections tcp flags & (syn | rst) == 0 update @heard { ip saddr . tcp sport }
 add rule ${table} connections fwd ip to ip saddr . tcp sport map @connections device "${device}"
 add rule ${table} connections tcp flags & (syn | ack) == syn ip saddr . tcp sport != @refused drop
+add rule ${table} connections tcp dport @unsure ip saddr . tcp sport != @refused drop
 add rule ${table} arrivals tcp dport ${port} goto connections
 add rule ${table} arrivals icmp type destination-unreachable fwd ip to ${failedDestination} map @clients device "${device}"
 # Behind address translation, packets come from other ports than announced.

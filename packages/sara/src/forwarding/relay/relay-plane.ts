@@ -94,7 +94,7 @@ export class RelayPlane implements DataPlane {
         last,
         reuseAddress,
         inUse,
-        startsAnywhere: host.mayLackCalls(),
+        startsAnywhere: host.mayLackCalls() || host.addressState() !== 'own',
       };
       this.#media = new MediaPorts(ports, (port, from) => {
         const onward = host.isActive() ? calls.route(port, from, host.isTrunk) : undefined;

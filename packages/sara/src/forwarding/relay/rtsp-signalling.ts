@@ -1,6 +1,7 @@
 import type { Socket as UdpSocket } from 'node:dgram';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
+import { answerProbes } from '../../recovery/address-probe.ts';
 import type { CallTableEvents } from '../../sessions/call-table.ts';
 import { MessageReader } from '../../sessions/message-reader.ts';
 import { hostFor } from '../../sessions/protocol.ts';
@@ -23,11 +24,13 @@ export class RtspSignalling implements Signalling {
   readonly protocol: RtspDispatcher;
   readonly #listener: TcpListener;
   readonly #sockets: UdpSocket[] = [];
+  readonly #onProbe: () => boolean;
   readonly #reuseAddress: boolean | undefined;
 
   constructor(context: DataPlaneContext, takePorts: Transmitter['takePorts'], events: CallTableEvents) {
     const { options } = context;
     const host = context.hostWith({ takePorts });
+    this.#onProbe = context.onProbe;
     this.#reuseAddress = options.reuseAddress;
     this.protocol = new RtspDispatcher(host, options, events);
     const accept = (socket: Socket): void => {
@@ -40,11 +43,11 @@ export class RtspSignalling implements Signalling {
 
   async listen(isWanted: () => boolean, onBound: () => Promise<void>): Promise<void> {
     const { options } = this.protocol;
-    // Nothing comes to these. They show that the addresses are here, and that no other dispatcher has them.
+    // Only the partner's probes come to these. They show that the addresses are here, and that no other dispatcher has them.
     const addresses = [options.address, { host: hostFor('server', options), port: 0 }];
     const sockets = await openWhenFree(addresses, this.#reuseAddress, isWanted);
     if (sockets.length === 0) return;
-    this.#sockets.push(...sockets);
+    this.#sockets.push(...sockets.map((socket) => answerProbes(socket, this.#onProbe)));
     await onBound();
     if (isWanted()) await this.#listener.listen();
   }

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:dgram';
 import type { SecureContext } from 'node:tls';
+import { answerProbes } from '../../recovery/address-probe.ts';
 import { isWebSocket } from '../../sessions/address.ts';
 import type { Address, SipAddress, Transport } from '../../sessions/address.ts';
 import { sides } from '../../sessions/call.ts';
@@ -26,12 +27,14 @@ interface Face {
 export class SipSignalling implements Signalling {
   readonly protocol: Dispatcher;
   readonly #options: DataPlaneOptions;
+  readonly #onProbe: () => boolean;
   readonly #faces: Readonly<Record<Side, Face>>;
   readonly #listeners: TcpListener[] = [];
   readonly #secureContext: (() => SecureContext) | undefined;
 
   constructor(context: DataPlaneContext, takePorts: Transmitter['takePorts'], events: CallTableEvents) {
     const { address, innerHost, sipTls, tlsPort = 5061, wsPort, wssPort } = (this.#options = context.options);
+    this.#onProbe = context.onProbe;
     this.#secureContext = sipTls && secureContexts(sipTls);
     const host = context.hostWith({
       takePorts,
@@ -65,10 +68,11 @@ export class SipSignalling implements Signalling {
       isWanted,
     );
     if (sockets.length === 0) return;
-    for (const [index, face] of faces.entries())
-      face.udp = sockets[index]?.on('message', (data, { address: host, port }) =>
-        this.#onSip(data, { host, port }, face.side),
-      );
+    for (const [index, face] of faces.entries()) {
+      const socket = sockets[index];
+      face.udp =
+        socket && answerProbes(socket, this.#onProbe, (data, from) => this.#onSip(data, from, face.side));
+    }
     await onBound();
     if (isWanted()) await Promise.all(this.#listeners.map((listener) => listener.listen()));
     if (isWanted()) this.protocol.onListening();

@@ -58,7 +58,8 @@ export class MediaTimeout {
     const legs = calls.legs(calls.get(key)?.id ?? '').filter(expectsAudio);
     if (watch === undefined) return;
     const heardAtMs = Math.max(...legs.map((leg) => this.#heardAtMs(leg)));
-    const silenceMs = host.isActive() ? host.nowMs() - heardAtMs : 0;
+    const wouldHearMedia = host.isActive() && host.addressState() === 'own';
+    const silenceMs = wouldHearMedia ? host.nowMs() - heardAtMs : 0;
     if (silenceMs < this.#timeoutMs) watch.timer = this.#lookLater(key, this.#timeoutMs - silenceMs, false);
     else if (!wasSilent) watch.timer = this.#lookLater(key, this.#blindMs + readingMs, true);
     else

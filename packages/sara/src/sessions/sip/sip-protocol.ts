@@ -294,7 +294,7 @@ export abstract class SipProtocol extends Protocol {
   /** Ends a call whose end nobody has told us. */
   #sweep(call: Call): void {
     const activity = this.calls.activity(callKey(call));
-    if (activity === undefined) return;
+    if (activity === undefined || this.host.addressState() === 'displaced') return;
     const { closing, mediaAtMs, signalledAtMs } = activity;
     const nowMs = this.host.nowMs();
     const silenceMs = nowMs - Math.max(signalledAtMs, mediaAtMs.client, mediaAtMs.server);
