@@ -1,0 +1,87 @@
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { whyNoNetworks } from '@rserpool/testkit/lan';
+import type { Machine } from '@rserpool/testkit/lan';
+import { lacks, missingProgram } from '@rserpool/testkit/needs';
+import { until } from '@rserpool/testkit/until';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { address, hasAddress, Site, stateOf } from './site.ts';
+
+const page = readFileSync(new URL('../../../../docs/tools/sara.md', import.meta.url), 'utf8');
+const [, printed = ''] = /### With keepalived.*?```text\n(.*?)```/s.exec(page) ?? [];
+/** Only a host that is ready can become the master, and that takes keepalived's default time. */
+const withDefaults = printed.replaceAll(/^ *(?:weight|interval|version|advert_int) .*\n/gm, '');
+const options = `--address ${address}`;
+
+/** @returns stops it */
+function startKeepalived(site: Site, machine: Machine, configuration: string): () => Promise<void> {
+  const file = join(site.folder, `keepalived-${machine.address}`);
+  writeFileSync(file, configuration.replace('10.9.0.2:', `${machine.address}:`));
+  const files = [`--use-file=${file}`, `--pid=${file}.pid`, `--vrrp_pid=${file}.vrrp.pid`];
+  const keepalived = machine.start('keepalived', '--dont-fork', '--vrrp', '--no-syslog', ...files);
+  const ended = once(keepalived, 'exit');
+  const stop = async (): Promise<void> => {
+    keepalived.kill('SIGTERM');
+    await ended;
+  };
+  onTestFinished(stop);
+  return stop;
+}
+
+/** Waits until one serves with the address, and the other stands by. @returns the one that serves */
+async function settled({ machines }: Site): Promise<0 | 1> {
+  const isSettled = (machine: Machine): boolean => {
+    const { role, isStandbyReady } = stateOf(machine);
+    return isStandbyReady === true && role === (hasAddress(machine) ? 'active' : 'standby');
+  };
+  await until(() => machines.every(isSettled));
+  return hasAddress(machines[0]) ? 0 : 1;
+}
+
+describe.skipIf(lacks(whyNoNetworks(), missingProgram('keepalived'), missingProgram('curl')))(
+  'keepalived',
+  () => {
+    test.each([
+      ['as the manual prints it', printed],
+      ['without a weight, and with its default timing', withDefaults],
+    ])('%s: a call survives a takeover, a failback and restarts', async (_name, configuration) => {
+      const site = await Site.start();
+      const start = (index: 0 | 1) => startKeepalived(site, site.machines[index], configuration);
+      await site.startSipServer();
+      // Without a weight, keepalived gives nobody the address that the first dispatcher needs at its start.
+      const stopFirst = configuration === printed ? start(0) : undefined;
+      if (stopFirst === undefined) site.machines[0].ip('address', 'add', `${address}/32`, 'dev', 'eth0');
+      const [first, second] = await site.startPair(options);
+      const dispatchers: [typeof first, typeof second] = [first, second];
+      const stops = { 0: stopFirst ?? start(0), 1: start(1) };
+      const goesOn = await site.converse('sip');
+
+      for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
+        const index = await settled(site);
+        dispatchers[index].kill(signal);
+        const { stderr } = await dispatchers[index].end();
+        // With the default timing, the address moves too late for the successor to confirm a handover.
+        if (configuration === printed) expect(stderr).not.toContain('sessions are lost');
+        await goesOn();
+        dispatchers[index] = site.startPartner(index, options);
+      }
+
+      const restarted = await settled(site);
+      await stops[restarted]();
+      stops[restarted] = start(restarted);
+      await goesOn();
+
+      const stopped = await settled(site);
+      await stops[stopped]();
+      await goesOn();
+
+      const last = stopped === 0 ? 1 : 0;
+      await stops[last]();
+      await until(() => stateOf(site.machines[last]).obstacle !== undefined);
+      start(last); // the dispatcher that has just given up must get another turn
+      await goesOn();
+      expect(await settled(site)).toBe(last);
+    });
+  },
+);
