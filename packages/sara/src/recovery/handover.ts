@@ -39,7 +39,7 @@ export async function untilHandedOver(
       tell('serves on while calls ring on TCP or TLS connections');
     else if (isReady) {
       await endRinging(protocol);
-      const hasStopped = partnership.handOver('this dispatcher ends');
+      const hasStopped = partnership.handOver('this dispatcher ends', { isEnding: true });
       if (hasStopped && version === 1) {
         await sleep(lookAgainMs); // it takes over when the connection ends
         return fitsRelease01(protocol);

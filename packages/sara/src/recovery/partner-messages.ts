@@ -117,8 +117,8 @@ export const partnerMessages = z.discriminatedUnion('type', [
   z.object({ type: z.literal('missed'), call }),
   z.object({ type: z.literal('packets'), counts: list(z.tuple([z.string(), z.number(), z.number()])) }),
   z.object({ type: z.literal('servers'), pool: list(server), reached: list(z.number()) }),
-  // The sender has stopped to serve, and has sent all that it knows.
-  z.object({ type: z.literal('handover') }),
+  // The sender has stopped to serve, and has sent all that it knows. Since release 0.7, it says whether its process is about to end.
+  z.object({ type: z.literal('handover'), isEnding: z.boolean().exactOptional() }),
 ]);
 
 /** What one dispatcher tells the other. */

@@ -91,6 +91,8 @@ export class Partnership {
   readonly replication: Replication;
   /** Whether the partner serves with all its ports open; undefined for releases before 0.3, which do not say. */
   isPartnerListening: boolean | undefined;
+  /** Whether the partner has handed over because its process is about to end. */
+  isPartnerEnding = false;
   /** False until it first leaves serving to its partner. */
   hasYielded = false;
   readonly #host: Host;
@@ -278,6 +280,7 @@ export class Partnership {
     // The next one may be another release.
     this.#partnerRole = this.replication.version = undefined;
     this.#reachedByPartner = [];
+    this.isPartnerEnding = false;
     const { takeoverMs } = this.#times;
     const nowMs = this.#host.nowMs();
     if (nowMs - this.#wokeAtMs < takeoverMs) {
@@ -301,12 +304,12 @@ export class Partnership {
    * Stops to serve, and has the partner take over at once, if that has all calls.
    * @returns whether it did
    */
-  handOver(reason: string): boolean {
+  handOver(reason: string, { isEnding = false } = {}): boolean {
     if (!this.isActive() || !this.isStandbyReady) return false;
     this.replication.sendPackets(true);
     this.#follow(reason, true);
     this.#heardAtMs += this.#times.startMs; // the partner has much to open now
-    this.replication.sendExtended({ type: 'handover' });
+    this.replication.sendExtended({ type: 'handover', isEnding });
     return true;
   }
 
@@ -373,8 +376,10 @@ export class Partnership {
       this.#events.onServers?.(message.pool);
     } else if (message.type !== 'handover') this.replication.onMessage(message);
     // If this one was stopped meanwhile, the partner has given up waiting, and serves again.
-    else if (this.#role === 'standby' && this.#toldAtMs - this.#wokeAtMs >= wakeMs)
+    else if (this.#role === 'standby' && this.#toldAtMs - this.#wokeAtMs >= wakeMs) {
+      this.isPartnerEnding = message.isEnding ?? false;
       this.#serve('the other dispatcher has handed over', true);
+    }
   }
 
   /**

@@ -24,7 +24,7 @@ export interface ServiceContext {
   /** Whether this is the dispatcher that has to serve. */
   isActive(): boolean;
   /** Undefined without a second dispatcher. */
-  partnership(): Pick<Partnership, 'partner' | 'isPartnerListening' | 'mayBeReplaced'> | undefined;
+  partnership(): Partnership | undefined;
   /** This dispatcher cannot serve. With undefined, it can again. */
   onObstacle(obstacle: string | undefined): void;
 }
@@ -181,15 +181,18 @@ export class Service {
   /** Waits for the external addresses. @throws Error if one does not come */
   async #untilMovedHere(isWanted: () => boolean): Promise<void> {
     const startMs = performance.now();
-    while (isWanted()) {
+    for (let polls = 0; isWanted(); polls++) {
       const problem = this.#missingAddress();
       if (problem === undefined) {
         this.#state = 'opening';
         this.#plane.protocol.calls.restartClocks();
         return;
       }
-      const limitMs = this.#context.partnership()?.partner.state === 'standby' ? shortWaitMs : longWaitMs;
-      if (performance.now() - startMs >= limitMs) throw new Error(problem);
+      const partnership = this.#context.partnership();
+      const couldPartnerServe = partnership?.partner.state === 'standby' && !partnership.isPartnerEnding;
+      // The short wait counts polls, so it is longer on a busy host, where the address also moves later.
+      const isTurnOver = couldPartnerServe && polls * addressPollMs >= shortWaitMs;
+      if (isTurnOver || performance.now() - startMs >= longWaitMs) throw new Error(problem);
       await sleep(addressPollMs);
     }
   }

@@ -61,8 +61,7 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('keepalived'), missingProg
         const index = await settled(site);
         dispatchers[index].kill(signal);
         const { stderr } = await dispatchers[index].end();
-        // With the default timing, the address moves too late for the successor to confirm a handover.
-        if (configuration === printed) expect(stderr).not.toContain('sessions are lost');
+        expect(stderr).not.toContain('sessions are lost');
         await goesOn();
         dispatchers[index] = site.startPartner(index, options);
       }
