@@ -46,6 +46,8 @@ export function watchPool(
 
 async function* changesOf(user: PoolUser, pool: string, signal: AbortSignal): Watch {
   let pause = new AbortController();
+  // Not `AbortSignal.any` for each pause: on Node 20, each call leaves an entry in the long-lived signal.
+  onAbort(signal, () => pause.abort());
   user.on('event', ({ type }) => {
     if (type === 'pool-changed' || type === 'home-found') pause.abort();
   });
@@ -62,8 +64,7 @@ async function* changesOf(user: PoolUser, pool: string, signal: AbortSignal): Wa
       known = members === undefined ? known : now;
       const isUnknown = view?.every(({ standing }) => standing === 'unconfirmed') === true;
       const waitMs = isUnknown ? askIntervalMs.unknown : askIntervalMs.known;
-      const either = AbortSignal.any([signal, pause.signal]);
-      await sleep(waitMs, undefined, { signal: either }).catch(() => undefined); // a change ends the pause
+      await sleep(waitMs, undefined, { signal: pause.signal }).catch(() => undefined); // a change ends the pause
     }
   } finally {
     await user.close();
