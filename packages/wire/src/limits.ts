@@ -13,6 +13,9 @@ export const maxMessageBytes = 65_535;
  */
 export const maxAddressesPerTransport = 64;
 
+/** Elements in all messages of one answer with a whole pool. */
+export const maxWholePoolElements = 1_024;
+
 /** Unrecognized parameters of one message that are reported; more are skipped silently. */
 export const maxReportedParameters = 16;
 

@@ -31,7 +31,10 @@ export interface RegistrarLimits extends HandlespaceLimits {
   readonly failureReportsPerSecond: number;
   /** The number of such reports that one connection may send at once, above its average rate. */
   readonly failureReportsBurst: number;
-  /** The number of servers in the answer to a resolution. Of a larger pool, the client gets those that the policy selects first. */
+  /**
+   * The number of servers in the answer to a resolution. Of a larger pool, the client gets those that the policy selects first. Unless you
+   * set this limit, clients that follow a whole pool, such as `watch` and the proxy, get up to 1,024.
+   */
   readonly resolutionItems: number;
   /** The number of pools to which one connection may subscribe. A request for one more pool is answered, but no updates follow. */
   readonly subscriptionsPerChannel: number;

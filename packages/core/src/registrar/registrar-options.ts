@@ -1,3 +1,4 @@
+import { maxWholePoolElements } from '@rserpool/wire';
 import type { AsapMessage, EnrpMessage, MessageTransport, Presence, ServerAnnounce } from '@rserpool/wire';
 import type { PolicyRegistry } from '../policies/policy-registry.ts';
 import type { NamingHost, Place } from '../names/looked-up-name.ts';
@@ -185,6 +186,8 @@ export interface RegistrarEngineOptions {
 export interface RegistrarSettings extends Required<RegistrarEngineOptions> {
   readonly timers: RegistrarTimers;
   readonly limits: RegistrarLimits;
+  /** Stands in for `limits.resolutionItems` if a client asks for a whole pool. */
+  readonly wholePoolItems: number;
 }
 
 /** @throws RangeError for an identifier that is not an unsigned 32-bit integer above 0 */
@@ -208,5 +211,6 @@ export function registrarSettings(options: RegistrarEngineOptions): RegistrarSet
     ...options,
     timers: { ...defaultTimers, ...options.timers },
     limits: { ...defaultRegistrarLimits, ...options.limits },
+    wholePoolItems: Math.min(options.limits?.resolutionItems ?? Infinity, maxWholePoolElements),
   };
 }

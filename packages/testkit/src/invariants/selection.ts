@@ -1,4 +1,5 @@
 import { defaultRegistrarLimits } from '@rserpool/core';
+import { maxWholePoolElements } from '@rserpool/wire';
 import type { RegistrarEvent } from '@rserpool/core';
 import type { AsapMessage, EnrpMessage, HandleResolutionResponse, MessageTransport } from '@rserpool/wire';
 import type { ProcessChange, ProcessEvent, WorldProcess } from '@rserpool/world';
@@ -79,10 +80,14 @@ function keyOf(event: RegistrarEvent & { readonly type: 'removed' | 'registered'
 /** No resolution and no page of a handle table has more elements than the registrar's limits allow. */
 export class MessagesWithinLimits extends Invariant {
   readonly name = 'messages-within-limits';
+  /** Elements in the earlier parts of the answer that is being sent. */
+  #continuedCount = 0;
 
   override onAsapSent(by: WorldProcess, _to: MessageTransport, message: AsapMessage): void {
     if (message.type !== 'handle-resolution-response') return;
-    this.#within(by, 'resolutionItems', message.elements.length);
+    const count = this.#continuedCount + message.elements.length;
+    this.#continuedCount = message.extent === 'continued' ? count : 0;
+    this.#within(by, 'resolutionItems', count, message.extent && maxWholePoolElements);
   }
 
   override onEnrpSent(by: WorldProcess, _to: MessageTransport, message: EnrpMessage): void {
@@ -91,10 +96,15 @@ export class MessagesWithinLimits extends Invariant {
     this.#within(by, 'elementsPerTablePage', elements);
   }
 
-  #within(by: WorldProcess, limit: 'resolutionItems' | 'elementsPerTablePage', count: number): void {
+  #within(
+    by: WorldProcess,
+    limit: 'resolutionItems' | 'elementsPerTablePage',
+    count: number,
+    byDefault = defaultRegistrarLimits[limit],
+  ): void {
     const registrar = this.world.process(by.name);
     if (registrar?.kind !== 'registrar') return;
-    const allowed = registrar.options.limits?.[limit] ?? defaultRegistrarLimits[limit];
+    const allowed = registrar.options.limits?.[limit] ?? byDefault;
     if (count > allowed) this.violated(`${by.name} sent ${count} elements, ${limit} is ${allowed}`);
   }
 }

@@ -20,7 +20,7 @@ import { registrarsFlag } from './server-announce.ts';
  *    0                   1                   2                   3
  *    0 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9 0 1
  *   +---------------+---------------+-------------------------------+
- *   |  Type = 0x05  |N|L|W|0|0|0|0|S|        Message Length         |
+ *   |  Type = 0x05  |N|L|W|P|0|0|0|S|        Message Length         |
  *   +---------------+---------------+-------------------------------+
  *   :                     Pool Handle parameter                     :
  *   +---------------------------------------------------------------+
@@ -49,11 +49,14 @@ export interface HandleResolution {
   readonly wantsLabels?: boolean;
   /** W bit, an extension: asks for {@link HandleResolutionResponse.withdrawn}. */
   readonly wantsWithdrawn?: boolean;
+  /** P bit, an extension: the sender follows the whole pool, and understands {@link HandleResolutionResponse.extent}. */
+  readonly wantsWholePool?: boolean;
 }
 
 const subscribeFlag = 0x01;
 const labelsFlag = 0x40;
 const withdrawnFlag = 0x20;
+const wholePoolFlag = 0x10;
 
 type Writable<T> = { -readonly [Name in keyof T]: T[Name] };
 
@@ -78,6 +81,7 @@ export function readHandleResolution(reader: ParameterReader): HandleResolution 
   if ((reader.flags & registrarsFlag) !== 0) resolution.wantsRegistrars = true;
   if ((reader.flags & labelsFlag) !== 0) resolution.wantsLabels = true;
   if ((reader.flags & withdrawnFlag) !== 0) resolution.wantsWithdrawn = true;
+  if ((reader.flags & wholePoolFlag) !== 0) resolution.wantsWholePool = true;
   if (scope !== null) resolution.scope = scope;
   if (selector !== null) resolution.selector = selector;
   return resolution;
@@ -88,6 +92,7 @@ export function writeHandleResolution(writer: ParameterWriter, message: HandleRe
     (message.subscribe ? subscribeFlag : 0) | (message.wantsRegistrars === true ? registrarsFlag : 0);
   if (message.wantsLabels === true) writer.flags |= labelsFlag;
   if (message.wantsWithdrawn === true) writer.flags |= withdrawnFlag;
+  if (message.wantsWholePool === true) writer.flags |= wholePoolFlag;
   // RSPLIB skips unknown parameters only in front of one that it expects.
   scopeParameter.write(writer, message.scope);
   selectorParameter.write(writer, message.selector);
@@ -99,7 +104,7 @@ export function writeHandleResolution(writer: ParameterWriter, message: HandleRe
  *    0                   1                   2                   3
  *    0 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9 0 1
  *   +---------------+---------------+-------------------------------+
- *   |  Type = 0x06  |0|0|0|0|0|0|0|A|        Message Length         |
+ *   |  Type = 0x06  | E |0|0|0|0|0|A|        Message Length         |
  *   +---------------+---------------+-------------------------------+
  *   :                     Pool Handle parameter                     :
  *   +---------------------------------------------------------------+
@@ -136,11 +141,19 @@ export interface HandleResolutionResponse {
    * have only lost contact with. It comes with negative responses, and with those to a request for all elements.
    */
   readonly withdrawn?: readonly number[];
+  /**
+   * E bits, an extension, in positive responses to the P bit. 'continued': the next message has more elements of this answer. The last
+   * message has the answer's other parameters, and says whether the list is 'whole', or a limit has 'truncated' it.
+   */
+  readonly extent?: 'continued' | 'whole' | 'truncated';
   /** Not empty in a negative response. */
   readonly causes: readonly ErrorCause[];
 }
 
 const acceptFlag = 0x01;
+/** By the value of the E bits. */
+const extents = [undefined, 'continued', 'whole', 'truncated'] as const;
+const extentShift = 6;
 
 export function readHandleResolutionResponse(reader: ParameterReader): HandleResolutionResponse | null {
   let poolHandle: PoolHandle | null = null;
@@ -176,6 +189,8 @@ export function readHandleResolutionResponse(reader: ParameterReader): HandleRes
   if (preferredCount !== null) response.preferredCount = preferredCount;
   if (outOfService !== null) response.outOfService = outOfService;
   if (withdrawn !== null) response.withdrawn = withdrawn;
+  const extent = extents[reader.flags >> extentShift];
+  if (extent !== undefined) response.extent = extent;
   return response;
 }
 
@@ -184,6 +199,7 @@ export function writeHandleResolutionResponse(
   message: HandleResolutionResponse,
 ): void {
   if (message.subscribed) writer.flags = acceptFlag;
+  if (message.extent !== undefined) writer.flags |= extents.indexOf(message.extent) << extentShift;
   if (message.preferredCount !== undefined)
     writeItems(writer, ParameterType.preferredCount, message.preferredCount);
   if (message.outOfService !== undefined) writeOutOfService(writer, message.outOfService);

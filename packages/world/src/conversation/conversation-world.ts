@@ -23,6 +23,8 @@ export const seldomShown = [
   'asapTransports',
   'wantsRegistrars',
   'wantsWithdrawn',
+  'wantsWholePool',
+  'extent',
   'wantsUnfit',
   'listsRegistrars',
   'session',

@@ -4,7 +4,7 @@ import type {
   PoolElementParameter,
   PoolHandle,
 } from '@rserpool/wire';
-import { CauseCode, descriptionSizeBytes, poolHandleText, textBytes } from '@rserpool/wire';
+import { CauseCode, descriptionSizeBytes, hasLabels, poolHandleText, textBytes } from '@rserpool/wire';
 import {
   elementWithoutLoopback,
   hasLoopback,
@@ -12,18 +12,18 @@ import {
   withoutLoopback,
 } from '../../access/loopback.ts';
 import type { Element } from '../../handlespace/element.ts';
-import { isUnfit } from '../../handlespace/pool.ts';
+import { isInService, isUnfit } from '../../handlespace/pool.ts';
 import type { Pool } from '../../handlespace/pool.ts';
 import { policyFailureCause } from '../../policies/failure-cause.ts';
-import { elementBytes, elementBytesPerMessage } from '../message-size.ts';
+import { elementBytes } from '../message-size.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import type { AsapLink } from './asap-link.ts';
 import { isSameMachine, machineAt, machineOfElement } from './machines.ts';
 import { outOfServiceFor, outOfServiceText } from './out-of-service.ts';
+import { answerRoomBytes, elementIdBytes, itemLimit, reportTruncation } from './whole-lists.ts';
 
 /** How often a policy is asked again because its first choice is out of the client's reach. */
 const maxSkippedTurns = 8;
-const elementIdBytes = 4;
 
 /** Pools whose loopback elements the log has named. */
 const reportedPools = new WeakSet<Pool>();
@@ -49,7 +49,7 @@ export function resolutionResponse(
 ): HandleResolutionResponse {
   const { handlespace } = core;
   const elements: PoolElementParameter[] = [];
-  let roomBytes = elementBytesPerMessage;
+  let roomBytes = answerRoomBytes(core.settings, request);
   const { poolHandle, wantsLabels = false } = request;
   const pool = handlespace.pool(poolHandle);
   const failures = pool?.policyFailures;
@@ -86,23 +86,55 @@ export function resolutionResponse(
   } else if (preferredCount === undefined)
     response = { type, subscribed: false, poolHandle, policy, elements, causes: [] };
   else response = { type, subscribed: false, poolHandle, policy, elements, causes: [], preferredCount };
+  if (pool !== undefined && policy !== undefined && followsPool(request)) {
+    const isTruncated = roomBytes < 0 || exceedsItems(core, link, request, pool, selected.length);
+    if (isTruncated) reportTruncation(core, link, request, pool, elements.length);
+    if (request.wantsWholePool === true)
+      response = { ...response, extent: isTruncated ? 'truncated' : 'whole' };
+  }
   if (withdrawn !== undefined) response = { ...response, withdrawn };
   return request.subscribe && outOfService.length > 0 ? { ...response, outOfService } : response;
 }
 
+/** Clients up to release 0.6 follow a pool by subscribing to as many elements as possible. */
+function followsPool({ wantsWholePool, subscribe, items }: HandleResolution): boolean {
+  return wantsWholePool === true || (subscribe && items === Infinity);
+}
+
+function itemsFor({ settings }: RegistrarCore, request: HandleResolution): number {
+  return Math.min(request.items ?? settings.defaultResolutionItems, itemLimit(settings, request));
+}
+
+/** Whether the selection is full, and the pool has more elements that the client could use. */
+function exceedsItems(
+  core: RegistrarCore,
+  link: AsapLink,
+  request: HandleResolution,
+  pool: Pool,
+  selectedCount: number,
+): boolean {
+  if (selectedCount < itemsFor(core, request)) return false;
+  const required = request.selector?.required ?? {};
+  let usableCount = 0;
+  for (const element of pool.elements()) {
+    const isWanted = isInService(element) && hasLabels(element.description?.labels, required);
+    if (isWanted && !isOutOfReach(core, link, element)) usableCount++;
+    if (usableCount > selectedCount) return true;
+  }
+  return false;
+}
+
 /** What the pool's policy selects among the elements that the client can reach. */
 function reachableSelection(core: RegistrarCore, link: AsapLink, request: HandleResolution): Selection {
-  const { handlespace, settings } = core;
+  const { handlespace } = core;
   const { poolHandle, selector } = request;
-  const items = Math.min(request.items ?? settings.defaultResolutionItems, settings.limits.resolutionItems);
+  const items = itemsFor(core, request);
   const select = (count: number): Selection =>
     (selector && handlespace.selectLabelled(poolHandle, count, selector)) ?? {
       elements: handlespace.select(poolHandle, count),
     };
   const isWithheld = (element: Element | undefined): boolean =>
-    element !== undefined &&
-    isLoopbackElsewhere(core, link, element) &&
-    withoutLoopback(element.userTransport) === undefined;
+    element !== undefined && isOutOfReach(core, link, element);
   let selection = select(items);
   const example = selection.elements.find(isWithheld);
   if (example === undefined) return selection;
@@ -125,6 +157,11 @@ function reachableSelection(core: RegistrarCore, link: AsapLink, request: Handle
     ...(preferredCount !== undefined && { preferredCount: reachable(preferredCount).length }),
     hasWithheld: true,
   };
+}
+
+/** Whether the element listens only on loopback of another machine than the client's. */
+function isOutOfReach(core: RegistrarCore, link: AsapLink, element: Element): boolean {
+  return isLoopbackElsewhere(core, link, element) && withoutLoopback(element.userTransport) === undefined;
 }
 
 /** Whether the element has a loopback address, and runs on another machine than the client. */

@@ -1,5 +1,5 @@
 import { CauseCode } from '@rserpool/wire';
-import type { HandleResolution, HandleResolutionResponse, PoolHandle } from '@rserpool/wire';
+import type { HandleResolution, HandleResolutionResponse } from '@rserpool/wire';
 import type { Element } from '../../handlespace/element.ts';
 import type { Pool } from '../../handlespace/pool.ts';
 import { isInService } from '../../handlespace/pool.ts';
@@ -7,6 +7,7 @@ import { spreadOverAddresses } from '../../handlespace/spread.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import type { AsapLink } from './asap-link.ts';
 import { negativeResponse, resolutionResponse } from './resolution-response.ts';
+import { itemLimit, sendAnswer } from './whole-lists.ts';
 
 /** Searching a large pool is expensive, so the result is reused for this long. */
 const spreadLifeMs = 1_000;
@@ -17,7 +18,10 @@ const spreadLifeMs = 1_000;
  */
 export class Resolutions {
   readonly #core: RegistrarCore;
-  readonly #spreads = new WeakMap<Pool, { readonly atMs: number; readonly elements: readonly Element[] }>();
+  readonly #spreads = new WeakMap<
+    Pool,
+    { readonly atMs: number; readonly count: number; readonly elements: readonly Element[] }
+  >();
 
   constructor(core: RegistrarCore) {
     this.#core = core;
@@ -30,35 +34,39 @@ export class Resolutions {
       this.#reject(link, negativeResponse(poolHandle, CauseCode.lackOfResources));
       return;
     }
-    const others = items === Infinity && selector === undefined ? this.#spread(poolHandle) : [];
+    const others = items === Infinity && selector === undefined ? this.#spread(message) : [];
     const response = resolutionResponse(this.#core, link, message, others);
     if (response.causes.length > 0) {
       this.#reject(link, response);
       return;
     }
     const subscribed = subscribe && this.#core.asap.subscriptions.add(link, message);
-    link.send(subscribed ? { ...response, subscribed } : response);
+    sendAnswer(link, subscribed ? { ...response, subscribed } : response);
   }
 
   /**
    * A client that asks for as many elements as possible has usually failed with those that the policy selects first. If not all
-   * elements fit into the answer, half of it goes to elements at other addresses. So nobody can hide a pool's elements by adding
+   * elements fit into the answer, up to half of it goes to elements at other addresses. So nobody can hide a pool's elements by adding
    * many of their own.
    */
-  #spread(poolHandle: PoolHandle): readonly Element[] {
+  #spread(request: HandleResolution): readonly Element[] {
+    const { poolHandle } = request;
     const { handlespace, host, settings } = this.#core;
-    const { resolutionItems } = settings.limits;
+    const limit = itemLimit(settings, request);
     const pool = handlespace.pool(poolHandle);
-    if (pool === undefined || pool.size <= resolutionItems) return [];
+    if (pool === undefined || pool.size <= limit) return [];
+    const count = Math.floor(Math.min(limit, settings.limits.resolutionItems) / 2);
     let spread = this.#spreads.get(pool);
-    if (spread === undefined || host.nowMs() - spread.atMs >= spreadLifeMs) {
-      const elements = spreadOverAddresses(pool.elements(), Math.floor(resolutionItems / 2));
-      spread = { atMs: host.nowMs(), elements };
+    if (spread === undefined || spread.count < count || host.nowMs() - spread.atMs >= spreadLifeMs) {
+      const elements = spreadOverAddresses(pool.elements(), count);
+      spread = { atMs: host.nowMs(), count, elements };
       this.#spreads.set(pool, spread);
     }
-    return spread.elements.filter(
-      (element) => handlespace.find(poolHandle, element.elementId) === element && isInService(element),
-    );
+    return spread.elements
+      .slice(0, count)
+      .filter(
+        (element) => handlespace.find(poolHandle, element.elementId) === element && isInService(element),
+      );
   }
 
   #reject(link: AsapLink, response: HandleResolutionResponse): void {

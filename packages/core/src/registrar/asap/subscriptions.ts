@@ -5,6 +5,7 @@ import type { RegistrarCore } from '../registrar-core.ts';
 import { firstOf } from '../sliced-work.ts';
 import type { AsapLink } from './asap-link.ts';
 import { resolutionResponse } from './resolution-response.ts';
+import { sendAnswer } from './whole-lists.ts';
 
 /** One request for dynamic updates. */
 export interface Subscription {
@@ -16,6 +17,8 @@ export interface Subscription {
 
 /** Number of updates to send before other work gets a turn. */
 const updatesPerSlice = 200;
+/** Long lists end a slice sooner: after this many elements in all. */
+const elementsPerSlice = 25_600;
 
 /**
  * Dynamic updates of handle resolutions (S and A bits, RFC 5352 sections 2.2.5 and 2.2.6). Changes are collected for an
@@ -81,29 +84,33 @@ export class Subscriptions {
   }
 
   #update(): void {
+    let elementCount = 0;
     for (const subscription of firstOf(this.#due, updatesPerSlice)) {
       this.#due.delete(subscription);
       if (this.#core.isBehind(subscription.link.channel)) this.#behind.add(subscription);
-      else this.#send(subscription);
+      else elementCount += this.#send(subscription);
+      if (elementCount >= elementsPerSlice) break;
     }
     if (this.#due.size > 0) this.#alarm.set(0, () => this.#update());
     else if (this.#changed.size + this.#behind.size > 0) this.#collectLater();
   }
 
-  #send(subscription: Subscription): void {
+  /** @returns how many elements were sent */
+  #send(subscription: Subscription): number {
     const { link, request } = subscription;
     const response = resolutionResponse(this.#core, link, request);
     if (policyFailureIn(response.causes) !== undefined) {
       this.#behind.add(subscription);
-      return;
+      return 0;
     }
     this.#core.statistics.dynamicUpdates++;
     if (response.causes.length === 0) {
-      link.send({ ...response, subscribed: true });
+      sendAnswer(link, { ...response, subscribed: true });
     } else {
       this.#remove(subscription);
       link.send(response);
     }
+    return response.elements.length;
   }
 
   #remove(subscription: Subscription): void {

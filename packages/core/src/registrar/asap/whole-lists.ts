@@ -1,0 +1,68 @@
+import { descriptionSizeBytes, maxMessageBytes, poolHandleText } from '@rserpool/wire';
+import type { HandleResolution, HandleResolutionResponse, PoolElementParameter } from '@rserpool/wire';
+import type { Pool } from '../../handlespace/pool.ts';
+import { elementBytes, elementBytesPerMessage } from '../message-size.ts';
+import type { RegistrarCore } from '../registrar-core.ts';
+import type { RegistrarSettings } from '../registrar-options.ts';
+import type { AsapLink } from './asap-link.ts';
+
+export const elementIdBytes = 4;
+
+/** Pools whose truncated list the log has named. */
+const reportedPools = new WeakSet<Pool>();
+
+/** The most elements in the answer to this request. */
+export function itemLimit(settings: RegistrarSettings, { wantsWholePool }: HandleResolution): number {
+  return wantsWholePool === true ? settings.wholePoolItems : settings.limits.resolutionItems;
+}
+
+/** The room for elements in the answer to this request. One answer must not make its client look like one that does not read. */
+export function answerRoomBytes({ limits }: RegistrarSettings, { wantsWholePool }: HandleResolution): number {
+  if (wantsWholePool !== true) return elementBytesPerMessage;
+  const allowedBytes = Math.min(limits.unreadBytesToAnswer, limits.maxBufferedBytes / 2);
+  return elementBytesPerMessage * Math.max(1, Math.floor(allowedBytes / maxMessageBytes));
+}
+
+/**
+ * Sends an answer, in several messages if it is too large for one. The parts follow each other directly, so they show the pool at one
+ * moment, and the registrar keeps no state for them.
+ */
+export function sendAnswer(link: AsapLink, response: HandleResolutionResponse): void {
+  if (response.extent === undefined) return link.send(response);
+  const { type, subscribed, poolHandle, causes, withdrawn = [] } = response;
+  const roomBytes = elementBytesPerMessage - withdrawn.length * elementIdBytes;
+  let elements: PoolElementParameter[] = [];
+  let usedBytes = 0;
+  for (const element of response.elements) {
+    const sizeBytes = elementBytes(element) + descriptionSizeBytes(element.description);
+    if (usedBytes + sizeBytes > roomBytes && elements.length > 0) {
+      link.send({ type, subscribed, poolHandle, elements, causes, extent: 'continued' });
+      elements = [];
+      usedBytes = 0;
+    }
+    elements.push(element);
+    usedBytes += sizeBytes;
+  }
+  link.send({ ...response, elements });
+}
+
+/** Warns once for each pool that a client that follows it has got only a part of it. */
+export function reportTruncation(
+  { host }: RegistrarCore,
+  link: AsapLink,
+  { wantsWholePool }: HandleResolution,
+  pool: Pool,
+  listedCount: number,
+): void {
+  if (reportedPools.has(pool)) return;
+  reportedPools.add(pool);
+  const remedy =
+    wantsWholePool === true
+      ? 'Remove the limit resolutionItems if you have set it, or split the pool.'
+      : 'Upgrade the client, or raise the limit resolutionItems.';
+  host.log('warn', 'server list truncated', {
+    text: `A client has asked for all servers of the pool, and gets only ${listedCount}. ${remedy}`,
+    pool: poolHandleText(pool.handle),
+    client: link.channel.remote,
+  });
+}
