@@ -4,6 +4,7 @@ import type { Timer } from '../port/host.ts';
 import type { RegistrarHunt } from '../registrar-hunt/registrar-hunt.ts';
 import type { PoolUserHost, PoolUserSettings } from './pool-user-options.ts';
 import { resolutionRequest } from './resolution-requests.ts';
+import { AnswerParts } from './whole-lists.ts';
 
 /** The longest wait for the answers of a round. Later answers still count for later selections. */
 const maxWaitMs = 2_000;
@@ -100,14 +101,15 @@ export class OtherRegistrars {
   #connect(key: string, transport: MessageTransport): Contact {
     const connect = this.#host.connectOtherRegistrar ?? this.#host.connectRegistrar;
     const isCurrent = (): boolean => this.#contacts.get(key) === contact;
+    const parts = new AnswerParts();
     const channel = connect(transport, {
       onUp: () => {
         contact.isUp = true;
         if (isCurrent()) for (const poolHandle of contact.unanswered) this.#send(contact, poolHandle);
       },
       onMessage: (message) => {
-        if (isCurrent() && message.type === 'handle-resolution-response')
-          this.#answered(key, contact, message);
+        const response = message.type === 'handle-resolution-response' ? parts.join(message) : undefined;
+        if (isCurrent() && response !== undefined) this.#answered(key, contact, response);
       },
       onDown: () => {
         if (!isCurrent()) return;

@@ -39,6 +39,7 @@ import type { Contact, PoolMember } from './pool-view.ts';
 import { ResolutionRequests, failedResolution } from './resolution-requests.ts';
 import type { Resolution } from './resolution-requests.ts';
 import { ignoresRequiredLabels, withPreferredLabels } from './selected-labels.ts';
+import { AnswerParts } from './whole-lists.ts';
 
 /** A snapshot of a pool user. */
 export interface PoolUserState {
@@ -72,6 +73,7 @@ export class PoolUserEngine implements ElementSelector {
   #phase: 'new' | 'running' | 'stopped' = 'new';
   /** Undefined until the next answer begins one. A registrar that hung may have dropped its elements, as if it had restarted. */
   #contact: Contact | undefined;
+  #parts = new AnswerParts();
 
   /** @param observe may call the engine */
   constructor(host: PoolUserHost, options: PoolUserEngineOptions, observe: (event: PoolUserEvent) => void) {
@@ -171,6 +173,11 @@ export class PoolUserEngine implements ElementSelector {
     return this.#views.get(poolHandle)?.ranking;
   }
 
+  /** Whether the newest answer lists the whole pool; undefined if the registrar does not say. */
+  hasWholeList(poolHandle: PoolHandle): boolean | undefined {
+    return this.#views.get(poolHandle)?.coverage.isWhole;
+  }
+
   /** See {@link PoolView.outOfService}. */
   outOfService(poolHandle: PoolHandle): ReadonlyMap<number, ServerState> {
     return this.#views.get(poolHandle)?.outOfService ?? new Map();
@@ -248,6 +255,7 @@ export class PoolUserEngine implements ElementSelector {
   #onHome(channel: Channel<AsapMessage>): void {
     this.#lookups.onHomeHeard();
     this.#contact = { beganAtMs: this.#host.nowMs() };
+    this.#parts = new AnswerParts();
     this.#requests.onHome();
     this.#reports.onHome();
     // RFC 5352 section 2.2.5: registrars do not share subscriptions.
@@ -277,7 +285,9 @@ export class PoolUserEngine implements ElementSelector {
     return view.isSubscribed || (subscribed && this.#settings.subscribe);
   }
 
-  #onResponse(received: HandleResolutionResponse): void {
+  #onResponse(part: HandleResolutionResponse): void {
+    const received = this.#parts.join(part);
+    if (received === undefined) return;
     const { selector } = this.#settings;
     const response = selector === undefined ? received : withPreferredLabels(received, selector);
     if (selector !== undefined && ignoresRequiredLabels(response, selector)) {

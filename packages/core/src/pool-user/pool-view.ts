@@ -15,6 +15,7 @@ import { LastResorts, namesOf } from './last-resorts.ts';
 import { Picker } from './picker.ts';
 import type { Candidate } from './picker.ts';
 import type { PoolUserSettings } from './pool-user-options.ts';
+import { ListCoverage } from './whole-lists.ts';
 
 /**
  * For this long after a user has found a registrar, the registrar is young: it may have started empty. Elements of
@@ -78,6 +79,7 @@ export class PoolView {
   outOfService = none;
   /** The newest answer has all the elements that the home registrar would give. */
   isComplete = false;
+  readonly coverage: ListCoverage;
   readonly #host: Host;
   readonly #settings: PoolUserSettings;
   readonly #picker: Picker<number, Member>;
@@ -96,6 +98,7 @@ export class PoolView {
   #reviewAtMs = -Infinity;
 
   constructor(host: Host, settings: PoolUserSettings) {
+    this.coverage = new ListCoverage(host, settings);
     this.#host = host;
     this.#settings = settings;
     this.#picker = new Picker(host, settings.policies, settings.maxFailureReports);
@@ -149,6 +152,7 @@ export class PoolView {
       nowMs < youngUntilMs ? this.#unconfirmedBeside(elements, response.withdrawn ?? [], contact) : [];
     // RFC 5352 section 2.2.6: the default is round robin; the elements' own policies do not count.
     if (elements.length > 0) this.#policy = response.policy ?? { name: 'round-robin' };
+    this.coverage.update(response);
     this.isSubscribed = response.subscribed;
     this.isComplete = items === Infinity || elements.length === 0;
     this.#lastResorts.homeAnswered(response, this.isComplete);

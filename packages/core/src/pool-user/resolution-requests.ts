@@ -30,7 +30,7 @@ export function failedResolution(reason: ResolutionFailure): Resolution {
 
 /** The message that asks a registrar for a pool. */
 export function resolutionRequest(
-  { subscribe, scope, selector, withLabels }: PoolUserSettings,
+  { subscribe, scope, selector, withLabels, items: usualItems }: PoolUserSettings,
   poolHandle: PoolHandle,
   items: number | undefined,
 ): HandleResolution {
@@ -43,6 +43,7 @@ export function resolutionRequest(
     wantsWithdrawn: true,
   };
   if (items !== undefined) request.items = items;
+  if (usualItems === Infinity) request.wantsWholePool = true;
   if (scope !== undefined) request.scope = scope;
   if (selector !== undefined) request.selector = selector;
   if (withLabels === true) request.wantsLabels = true;

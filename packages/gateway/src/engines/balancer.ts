@@ -109,12 +109,14 @@ export class Balancer {
    * Takes the pool user's view.
    * @param isAnswer the next selection follows the order of `listed`
    * @param isDrained whether an operator has drained this element
+   * @param isWhole whether `listed` is the whole pool. If the registrar does not say, a full list counts as a part.
    */
   update(
     listed: readonly Server[],
     unconfirmed: readonly Server[] = [],
     isAnswer = false,
     isDrained: (elementId: number) => boolean = () => false,
+    isWhole = listed.length < defaultRegistrarLimits.resolutionItems,
   ): void {
     this.members = [...listed, ...unconfirmed];
     const candidates = this.members.map((server, index) => ({
@@ -138,8 +140,8 @@ export class Balancer {
       usage.elementId = elementId;
       usage.isMember = true;
     }
-    // A full list is only a part of the pool, so a missing server need not have left.
-    const cutsAll = this.#drainMs !== undefined && listed.length < defaultRegistrarLimits.resolutionItems;
+    // A server that is missing from a part of the pool need not have left.
+    const cutsAll = this.#drainMs !== undefined && isWhole;
     for (const [address, usage] of this.#usages) {
       if (usage.isMember) {
         usage.drain?.cancel();

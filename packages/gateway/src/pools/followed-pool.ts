@@ -274,7 +274,13 @@ export class FollowedPool {
       this.#isKnown = true;
       this.#problem = undefined;
       const states = this.user.outOfService(this.name);
-      this.balancer.update(servers(false), servers(true), isForClient, (id) => states.get(id) === 'drained');
+      this.balancer.update(
+        servers(false),
+        servers(true),
+        isForClient,
+        (id) => states.get(id) === 'drained',
+        this.user.hasWholeList(this.name),
+      );
       this.#warnOfLost(members);
       this.#members = members;
       for (const listener of this.#refreshListeners) listener();

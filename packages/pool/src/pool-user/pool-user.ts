@@ -224,6 +224,11 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
     this.#engine?.rankingOf(poolHandle(pool))?.avoid(elementId, forMs);
   }
 
+  /** Whether the newest answer lists the whole pool; undefined if the registrar does not say. @internal */
+  hasWholeList(pool: string): boolean | undefined {
+    return this.#engine?.hasWholeList(poolHandle(pool));
+  }
+
   /** The states of a pool's servers that are not serving, as of the newest answer. Needs the option `subscribe`. @internal */
   outOfService(pool: string): ReadonlyMap<number, ServerState> {
     return this.#engine?.outOfService(poolHandle(pool)) ?? new Map();
@@ -231,7 +236,8 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
 
   /**
    * Follows a pool: yields its servers, and yields them again whenever a server joins, leaves or changes its address. A registrar lists at
-   * most 128 servers by default (its limit `resolutionItems`). A change of load alone yields nothing.
+   * most 1,024 servers, or fewer if you set its limit `resolutionItems`; the log warns of a truncated list. A change of load alone yields
+   * nothing.
    *
    * An unknown pool is an empty list. After a registrar's restart, servers that it has not heard from stay listed for
    * up to 90 seconds. Each watch has its own connection to a registrar, and ends when you leave the loop or abort `options.signal`.
