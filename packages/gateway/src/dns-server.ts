@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { isOnThisMachine, reportWithheld } from './client-machine.ts';
-import { type DnsCarrier, type DnsResponse, dnsResponse } from './engines/dns-response.ts';
+import { type DnsCarrier, dnsResponse } from './engines/dns-response.ts';
 import type { HostAndPort } from './engines/server.ts';
 import type { Zone } from './engines/zone.ts';
 import { type Listener, type ListenOptions, listenStream } from './listener.ts';
@@ -26,30 +26,28 @@ export async function startDnsServer(zone: Zone, options: DnsServerOptions): Pro
   const { log, metrics, largeUdpTo = privateNetworks } = options;
   const takesLargeUdp = withinNetworks(['127.0.0.0/8', '::1', ...largeUdpTo]);
   const outward = zone.forOtherMachines((pool) => reportWithheld(log, pool));
-  const respond = (query: Buffer, carrier: DnsCarrier, client?: string): DnsResponse | undefined => {
-    const response = dnsResponse(isOnThisMachine(client) ? zone : outward, query, carrier);
-    if (response !== undefined) metrics.responses.inc({ code: response.code });
-    return response;
+  const quietUntilMs = { udp: 0, tcp: 0 };
+  const respond = (query: Buffer, carrier: DnsCarrier, client?: string): Buffer | undefined => {
+    const visible = isOnThisMachine(client) ? zone : outward;
+    const response = dnsResponse(visible, query, carrier);
+    if (response === undefined) return undefined;
+    metrics.responses.inc({ code: response.code });
+    const { truncated } = response;
+    if (truncated !== undefined) visible.rotate(truncated.name);
+    const protocol = carrier === 'tcp' ? 'tcp' : 'udp';
+    if (truncated?.type === 'SRV' && performance.now() >= quietUntilMs[protocol]) {
+      quietUntilMs[protocol] = performance.now() + truncationLogIntervalMs;
+      log('warn', 'answer truncated', { text: truncationText(carrier), name: truncated.name, client });
+    }
+    return response.bytes;
   };
-  let quietUntilMs = 0;
   const serveUdp = (query: Buffer, client: UdpClient): void => {
-    const isLarge = takesLargeUdp(client.host);
-    const response = respond(query, isLarge ? 'large-udp' : 'udp', client.host);
-    if (response === undefined) return;
-    client.answer(response.bytes);
-    // Resolvers ask again over TCP, but HAProxy uses a part of the pool without a word.
-    if (response.truncatedName === undefined || performance.now() < quietUntilMs) return;
-    quietUntilMs = performance.now() + truncationLogIntervalMs;
-    const remedy = `a larger accepted_payload_size${isLarge ? '' : ' and --large-udp-to'}, or a nameserver with tcp@`;
-    log('warn', 'answer truncated', {
-      text: `not all servers fit into a UDP answer; if the client is HAProxy, it needs ${remedy}`,
-      name: response.truncatedName,
-      client: client.host,
-    });
+    const response = respond(query, takesLargeUdp(client.host) ? 'large-udp' : 'udp', client.host);
+    if (response !== undefined) client.answer(response);
   };
   // TCP first: for port 0 the system picks a number, and far fewer are taken in UDP.
   const tcp = await listenStream(options, (socket) =>
-    serveTcp(socket, (query) => respond(query, 'tcp', socket.remoteAddress)?.bytes),
+    serveTcp(socket, (query) => respond(query, 'tcp', socket.remoteAddress)),
   );
   const udp = await listenUdp({ ...options, listen: tcp.bound as HostAndPort }, serveUdp).catch(
     async (thrown: unknown) => {
@@ -63,6 +61,13 @@ export async function startDnsServer(zone: Zone, options: DnsServerOptions): Pro
       await Promise.all([tcp.close(0), udp.close(0)]);
     },
   };
+}
+
+function truncationText(carrier: DnsCarrier): string {
+  if (carrier === 'tcp') return 'not all servers fit into a DNS message; split the pool, or shorten its name';
+  // Resolvers ask again over TCP, but HAProxy uses a part of the pool without a word.
+  const remedy = `a larger accepted_payload_size${carrier === 'udp' ? ' and --large-udp-to' : ''}, or a nameserver with tcp@`;
+  return `not all servers fit into a UDP answer; if the client is HAProxy, it needs ${remedy}`;
 }
 
 /** Each message has its length in front (RFC 1035 section 4.2.2). */

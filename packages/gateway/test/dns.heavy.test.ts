@@ -1,7 +1,9 @@
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
 import { buffer } from 'node:stream/consumers';
 import dns, { type Answer, type OptAnswer, type Packet, type RecordType } from 'dns-packet';
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { type DnsCarrier, dnsResponse } from '../src/engines/dns-response.ts';
 import type { Server } from '../src/engines/server.ts';
 import { startDnsServer, Zone } from '../src/index.ts';
@@ -155,4 +157,32 @@ test('TCP answers every query of a connection', async () => {
   const socket = open(await portOf(startDnsServer(zone, options))).end(Buffer.concat([one, one]));
   const { bytes } = ask(zone, 'web.pool', 'A');
   expect([...(await buffer(socket))]).toEqual([0, bytes.length, ...bytes, 0, bytes.length, ...bytes]);
+});
+
+test.each([
+  ['_http._tcp.Web.pool', 'SRV'],
+  ['web.pool', 'A'],
+  ['web.pool', 'AAAA'],
+] as const)('truncated answers for %s %s rotate through a large pool', async (name, type) => {
+  const { options } = await poolOf([]);
+  const servers = Array.from({ length: 500 }, (_, index) => {
+    const hosts = [`10.0.${index >> 8}.${index & 0xff}`, `2001:db8::${index}`];
+    return { ...server(index + 1, undefined, hosts[0]), hosts };
+  });
+  const port = await portOf(startDnsServer(zoneOf(servers), options));
+  const client = createSocket('udp4');
+  onTestFinished(() => void client.close());
+  const seen = new Set<string>();
+  for (let count = 0; count < servers.length; count++) {
+    client.send(dns.encode(query(name, type)), port, '127.0.0.1');
+    const [bytes] = (await once(client, 'message')) as [Buffer];
+    for (const record of dns.decode(bytes).answers ?? []) seen.add(JSON.stringify(record));
+  }
+  expect(seen.size).toBe(servers.length);
+});
+
+test('the records of a pool of 128 keep their order', () => {
+  const zone = zoneOf(Array.from({ length: 128 }, (_, index) => server(index + 1)));
+  zone.rotate('web.pool');
+  expect(ask(zone, 'web.pool', 'SRV').data[0]).toMatchObject({ port: 1 });
 });

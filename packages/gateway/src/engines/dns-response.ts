@@ -1,4 +1,4 @@
-import dns, { type DecodedPacket, type OptAnswer, type Packet } from 'dns-packet';
+import dns, { type DecodedPacket, type OptAnswer, type Packet, type Question } from 'dns-packet';
 import { encodeResponse, headerBytes } from './dns-message.ts';
 import type { Zone } from './zone.ts';
 
@@ -25,8 +25,8 @@ export type DnsCarrier = keyof typeof maxBytes;
 export interface DnsResponse {
   readonly code: string;
   readonly bytes: Buffer;
-  /** The question for SRV records, if some of them did not fit. */
-  readonly truncatedName: string | undefined;
+  /** The question, if some records of its answer did not fit. */
+  readonly truncated: Question | undefined;
 }
 
 /** The response to a DNS message; undefined if it is no query, since answering responses makes loops. */
@@ -49,8 +49,7 @@ export function dnsResponse(zone: Zone, message: Buffer, carrier: DnsCarrier): D
   };
   const offeredBytes = carrier === 'tcp' ? Infinity : Math.max(plainUdpBytes, edns?.udpPayloadSize ?? 0);
   const { bytes, isTruncated } = encodeResponse(response, Math.min(offeredBytes, maxBytes[carrier]));
-  const [first] = answers;
-  return { code, bytes, truncatedName: isTruncated && first?.type === 'SRV' ? first.name : undefined };
+  return { code, bytes, truncated: isTruncated && answers.length > 0 ? response.questions[0] : undefined };
 }
 
 function contentOf(zone: Zone, flags: number, query?: DecodedPacket, edns?: OptAnswer): Content {

@@ -20,6 +20,8 @@ export interface ZoneAnswer {
 const maxWeight = 0xffff;
 /** Leaves room for a server's label within the 253 characters of a name. */
 const maxNameLength = 200;
+/** The records of a pool up to this size fit into a large UDP answer, and keep their order. */
+const maxUnrotatedServers = 128;
 
 /**
  * The DNS names of pools:
@@ -32,6 +34,8 @@ export class Zone {
   readonly #origin: string;
   readonly #ttl: number;
   readonly #pools = new Map<string, ZonePool>();
+  /** By the name of a pool: how often {@link rotate} was called for it. */
+  readonly #rotations = new Map<string, number>();
 
   /** @param pools by their names within the zone @throws RSerPoolError invalid-argument */
   constructor(origin: string, ttlSeconds: number, pools: Iterable<readonly [string, ZonePool]>) {
@@ -82,6 +86,15 @@ export class Zone {
     return { code: hasNamesBelow ? 'NOERROR' : 'NXDOMAIN', authorities: [this.#soa()] };
   }
 
+  /**
+   * Call this when an answer for the name was truncated. A large pool's next answer then begins one server later, so that all get their
+   * turn. A larger step would make HAProxy replace many of its servers at each query.
+   */
+  rotate(name: string): void {
+    const poolName = name.toLowerCase().replace(/^(_[^.]+\.)+/, '');
+    if (this.#pools.has(poolName)) this.#rotations.set(poolName, (this.#rotations.get(poolName) ?? 0) + 1);
+  }
+
   /** @param prefix what the question has before the pool's name @returns undefined if there is no such name */
   #ofPool(
     { name, type }: Question,
@@ -98,7 +111,10 @@ export class Zone {
       const turnType = servers.some(({ hosts }) => hosts.some((host) => typeOf(host) === 'A')) ? 'A' : 'AAAA';
       const first = type === turnType ? pool.balancer.select() : undefined;
       const best = Math.max(...servers.map(priorityOf));
-      const active = servers.filter((server) => priorityOf(server) === best);
+      const active = this.#rotated(
+        poolName,
+        servers.filter((server) => priorityOf(server) === best),
+      );
       return this.#found(addresses(first === undefined ? active : [first, ...active]));
     }
     const [, service, protocol] = /^(_[^.]+\.)?_(tcp|udp|sctp)$/.exec(prefix) ?? [];
@@ -114,7 +130,7 @@ export class Zone {
     const priorities = [...new Set(servers.map(priorityOf))].sort((one, other) => other - one);
     const largest = Math.max(...servers.map(shareOf));
     const targets = new Map<string, Answer[]>();
-    const records = servers.map((server) => {
+    const records = this.#rotated(poolName, servers).map((server) => {
       const target = `${serverLabel(server)}.${poolName}`;
       targets.set(target, this.#addresses(target, [server]));
       const priority = priorities.indexOf(priorityOf(server));
@@ -125,6 +141,12 @@ export class Zone {
     records.sort((one, other) => one.priority - other.priority); // the best survive a truncation
     const answers = records.map((data): Answer => ({ type: 'SRV', name, ttl: this.#ttl, data }));
     return { ...this.#found(answers), additionals: [...targets.values()].flat() };
+  }
+
+  #rotated(poolName: string, servers: readonly Server[]): readonly Server[] {
+    if (servers.length <= maxUnrotatedServers) return servers;
+    const first = (this.#rotations.get(poolName) ?? 0) % servers.length;
+    return [...servers.slice(first), ...servers.slice(0, first)];
   }
 
   #addresses(name: string, servers: readonly Server[]): Answer[] {
