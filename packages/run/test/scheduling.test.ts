@@ -105,3 +105,16 @@ describe('broken machines', () => {
         else expect(health.failed(machine, true, 0)).toBe(false);
   });
 });
+
+test('a run forgets all but the last 256 machines that have left, and none that still runs a job', () => {
+  const health = new MachineHealth();
+  health.get(1).sessions = 1;
+  const forgotten: number[] = [];
+  for (let id = 1; id <= 261; id++) {
+    health.setMembers([id]);
+    health.succeeded(health.get(id));
+    forgotten.push(...health.forgetAbsent());
+  }
+  expect(forgotten).toEqual([2, 3, 4]);
+  expect([1, 4, 5].map((id) => health.get(id).succeeded)).toEqual([1, 0, 1]);
+});

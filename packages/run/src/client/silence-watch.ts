@@ -32,7 +32,7 @@ export interface Watched {
 interface Surroundings {
   /** The elements of the pool, as far as they are known. */
   readonly members: () => readonly number[];
-  /** All that it has ever had. */
+  /** The same, with those that have left it lately. */
   readonly known: () => readonly number[];
   /** Whether an element greets a new session in time. */
   readonly greets: (elementId: number, withinMs: number) => Promise<boolean>;

@@ -38,7 +38,7 @@ export class SlotSearch {
   readonly #run = randomUUID();
   readonly #change = new Wakeup();
   readonly #told = new Set<string>();
-  /** Every element that the pool has had. */
+  /** The elements of the pool, and those that have left it lately. */
   readonly #elements = new Map<number, PoolElementParameter>();
   /** The members when there last were any: in an outage, the registrar is away too. */
   lastMembers: readonly number[] = [];
@@ -116,7 +116,10 @@ export class SlotSearch {
     if (this.#health.present.length === 0 && ids.length > 0) this.#hadSlotAtMs = performance.now(); // the first machine needs a moment
     this.#health.setMembers(ids);
     for (const element of members) this.#elements.set(element.elementId, element);
-    if (ids.length > 0) this.lastMembers = ids;
+    if (ids.length > 0) {
+      this.lastMembers = ids;
+      for (const id of this.#health.forgetAbsent()) this.#elements.delete(id);
+    }
     return members;
   }
 

@@ -10,6 +10,9 @@ const restMs = { min: 1_000, max: 300_000 };
 /** A machine whose disk was full is asked for no further slot for this time, in which other jobs there may end. */
 const crowdedMs = 2_000;
 
+/** A run remembers this many machines that have left the pool, in case they return. */
+const maxAbsent = 256;
+
 /** What a run knows of an element. */
 export interface Machine {
   readonly id: number;
@@ -35,6 +38,8 @@ export interface Machine {
 export class MachineHealth {
   readonly #machines = new Map<number, Machine>();
   #members = new Set<number>();
+  /** Machines that are neither in the pool nor in use, in the order in which they left. */
+  readonly #absent = new Set<number>();
 
   get(id: number): Machine {
     const machine = this.#machines.get(id) ?? {
@@ -57,6 +62,20 @@ export class MachineHealth {
   /** @param ids the members of the pool */
   setMembers(ids: readonly number[]): void {
     this.#members = new Set(ids.map((id) => this.get(id).id));
+  }
+
+  /** Forgets the machines that left longest ago, since a run that reads a pipe can outlast any number of them. @returns their identifiers */
+  forgetAbsent(): readonly number[] {
+    for (const { id, sessions, isAsked } of this.#machines.values()) {
+      if (this.#members.has(id) || sessions > 0 || isAsked) this.#absent.delete(id);
+      else this.#absent.add(id);
+    }
+    const forgotten = [...this.#absent].slice(0, -maxAbsent);
+    for (const id of forgotten) {
+      this.#absent.delete(id);
+      this.#machines.delete(id);
+    }
+    return forgotten;
   }
 
   get present(): readonly Machine[] {
