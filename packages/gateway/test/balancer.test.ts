@@ -74,6 +74,19 @@ test('a server that a full list has no room for keeps its connections', () => {
   expect(cut).not.toHaveBeenCalled();
 });
 
+test.each([
+  { size: 500, isWhole: true, cuts: 1 },
+  { size: 5, isWhole: false, cuts: 0 },
+])('a server that is missing from $size has left only if the list is whole', ({ size, isWhole, cuts }) => {
+  const servers = Array.from({ length: size }, (_, index) => server(index + 1));
+  const balancer = balancerOf(servers, 30_000);
+  const cut = vi.fn();
+  balancer.attach(server(1), cut);
+  balancer.update(servers.slice(1), [], false, () => false, isWhole);
+  clock.runFor(60_000);
+  expect(cut).toHaveBeenCalledTimes(cuts);
+});
+
 test('a pool can come back with another policy', () => {
   const balancer = balancerOf([server(1), server(2)]);
   balancer.update([1, 2].map((priority) => server(priority, { name: 'priority', priority })));

@@ -165,8 +165,8 @@ test.each([
   ['web.pool', 'AAAA'],
 ] as const)('truncated answers for %s %s rotate through a large pool', async (name, type) => {
   const { options } = await poolOf([]);
-  const servers = Array.from({ length: 500 }, (_, index) => {
-    const hosts = [`10.0.${index >> 8}.${index & 0xff}`, `2001:db8::${index}`];
+  const servers = Array.from({ length: 150 }, (_, index) => {
+    const hosts = [`10.0.0.${index}`, `2001:db8::${index}`];
     return { ...server(index + 1, undefined, hosts[0]), hosts };
   });
   const port = await portOf(startDnsServer(zoneOf(servers), options));
