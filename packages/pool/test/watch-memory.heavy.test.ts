@@ -1,5 +1,5 @@
 import { getEventListeners } from 'node:events';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { assert, expect, onTestFinished, test, vi } from 'vitest';
 import { PoolUser } from '../src/index.ts';
 import { echo, newUser, startElement, startRegistrar } from './world.ts';
 
@@ -10,7 +10,8 @@ test('a watch adds nothing to its signal for each update of the pool', async () 
   onTestFinished(() => void vi.restoreAllMocks());
   const watch = newUser([registrar]).watch('TestPool');
   await watch.next();
-  const signal = members.mock.calls[0]![1]!.signal!;
+  const signal = members.mock.calls[0]?.[1]?.signal;
+  assert(signal !== undefined);
   const listenerCount = getEventListeners(signal, 'abort').length;
   for (let size = 1; size <= 3; size++) {
     await startElement([registrar], { serve: echo('') });

@@ -67,7 +67,9 @@ test('an update of a subscription arrives as one list', () => {
   const { world, engine } = follow({ size: 500 });
   const sizes: number[] = [];
   world.observers.push({
-    onEvent: (_by, { type }) => void (type === 'pool-changed' && sizes.push(engine.members(pool).length)),
+    onEvent(_by, { type }) {
+      if (type === 'pool-changed') sizes.push(engine.members(pool).length);
+    },
   });
   world.startElement('e', { pool: 'web', registrars: ['r1'] });
   world.clock.runFor(3_000);
