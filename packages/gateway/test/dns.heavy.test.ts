@@ -173,7 +173,7 @@ test.each([
   const client = createSocket('udp4');
   onTestFinished(() => void client.close());
   const seen = new Set<string>();
-  for (let count = 0; count < servers.length; count++) {
+  for (let turn = 1; turn <= servers.length; turn++) {
     client.send(dns.encode(query(name, type)), port, '127.0.0.1');
     const [bytes] = (await once(client, 'message')) as [Buffer];
     for (const record of dns.decode(bytes).answers ?? []) seen.add(JSON.stringify(record));
