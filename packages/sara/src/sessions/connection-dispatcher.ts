@@ -1,3 +1,4 @@
+import { WarnedServers } from '../warned-servers.ts';
 import { addressText } from './address.ts';
 import type { Address } from './address.ts';
 import { isOver, plainSession } from './call.ts';
@@ -30,7 +31,7 @@ export class ConnectionDispatcher extends Protocol {
   /** Connections for which a server is being looked for. */
   readonly #new = new Set<string>();
   /** Servers of which the log has said that they don't answer. */
-  readonly #silentServers = new Set<number>();
+  readonly #silentServers = new WarnedServers();
   /** Connections that have only sent their SYN. This and the next two tables have the oldest first, so that no sweep walks them. */
   readonly #openedAtMs = new Map<string, number>();
   /** When the client of an open connection was last heard. */
@@ -95,8 +96,7 @@ export class ConnectionDispatcher extends Protocol {
 
   /** The first packet came again. */
   #onUnanswered({ elementId, host }: SipServer): void {
-    if (this.#silentServers.has(elementId)) return;
-    this.#silentServers.add(elementId);
+    if (!this.#silentServers.add(elementId)) return;
     const text =
       'a server does not answer a client; it needs the address of the dispatcher: rserpool sara node --address';
     this.host.log('warn', text, { server: host });

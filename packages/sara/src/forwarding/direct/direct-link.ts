@@ -14,6 +14,7 @@ import type { Call, SipServer } from '../../sessions/call.ts';
 import type { CallTableEvents } from '../../sessions/call-table.ts';
 import { heardWithinMs } from '../../sessions/connection-dispatcher.ts';
 import { inSlices } from '../../sessions/slices.ts';
+import { WarnedServers } from '../../warned-servers.ts';
 import type { DataPlaneContext } from '../data-plane.ts';
 import { NftTable } from '../linux/nft-table.ts';
 
@@ -59,7 +60,7 @@ export class DirectLink {
   /** Keys of the elements of each session. */
   readonly #keys = new Map<string, readonly string[]>();
   /** Servers on other networks. */
-  readonly #far = new Set<string>();
+  readonly #far = new WarnedServers();
   #sweeps: NodeJS.Timeout | undefined;
   /** Undefined while the interface is down or missing. */
   #frames: FrameSocket | undefined;
@@ -147,13 +148,13 @@ export class DirectLink {
     for (const { address, cidr } of own) network.addSubnet(address, Number(cidr?.split('/')[1] ?? 32));
     return servers.filter(({ host }) => {
       const isNear = isIPv4(host) && network.check(host) && own.every(({ address }) => address !== host);
-      if (!isNear && !this.#far.has(host))
+      if (isNear) this.#far.delete(host);
+      else if (this.#far.add(host))
         this.#options.host.log(
           'warn',
           `a server gets no connections, since it is not another machine on the network of ${device}`,
           { server: host },
         );
-      this.#far[isNear ? 'delete' : 'add'](host);
       return isNear;
     });
   }

@@ -6,6 +6,7 @@ import { hostFor } from '../../sessions/protocol.ts';
 import type { Protocol } from '../../sessions/protocol.ts';
 import { MediaTimeout } from '../../sessions/sip/media-timeout.ts';
 import { SipProtocol } from '../../sessions/sip/sip-protocol.ts';
+import { WarnedServers } from '../../warned-servers.ts';
 import type { DataPlane, DataPlaneContext, DataPlaneOptions, Transmitter } from '../data-plane.ts';
 import { KernelFlows, sampleSeconds } from '../linux/kernel-flows.ts';
 import { MediaPorts } from './media-ports.ts';
@@ -35,7 +36,7 @@ export class RelayPlane implements DataPlane {
   readonly #signalling: Signalling;
   readonly #timeout: MediaTimeout | undefined;
   /** Addresses of unusable servers that have been logged. */
-  readonly #unusable = new Set<string>();
+  readonly #unusable = new WarnedServers();
   #kernel: KernelFlows | undefined;
   /** While it serves. */
   #media: MediaPorts | undefined;
@@ -126,9 +127,8 @@ export class RelayPlane implements DataPlane {
       const reason = this.#whyUnusable(server);
       if (reason === undefined) return true;
       const address = addressText(server);
-      if (!this.#unusable.has(address))
+      if (this.#unusable.add(address))
         this.protocol.host.log('warn', `a server gets no calls, since ${reason}`, { server: address });
-      this.#unusable.add(address);
       return false;
     });
   }
