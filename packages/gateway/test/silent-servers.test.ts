@@ -24,10 +24,11 @@ function silentZone() {
   return { balancer, answering, tested, timeOut, selected };
 }
 
-test('after two timeouts, no client tries a silent server until it answers a test', () => {
-  const { answering, timeOut, selected } = silentZone();
+test('once a client has run out of time, no other tries a silent server until it answers a test', () => {
+  const { balancer, answering, timeOut, selected } = silentZone();
   timeOut(server(1));
   timeOut(server(2));
+  balancer.findSilentServers();
   for (let count = 0; count < 30; count++) {
     clock.runFor(timeoutMs + 1);
     expect(selected()).toEqual(new Set([40]));
@@ -35,6 +36,13 @@ test('after two timeouts, no client tries a silent server until it answers a tes
   answering.add(1).add(7);
   clock.runFor(16_000 + timeoutMs + 1);
   expect(selected()).toEqual(new Set([1, 7, 40]));
+});
+
+test('while clients are served, only servers that were silent get test connections', () => {
+  const { tested, timeOut } = silentZone();
+  for (const port of [1, 2, 3, 4]) timeOut(server(port));
+  clock.runFor(60_000);
+  expect(new Set(tested)).toEqual(new Set([1, 2, 3, 4]));
 });
 
 test.each(['left', 'worked'])('one silent server is tested alone, until it has %s', (end) => {

@@ -243,6 +243,11 @@ export class Balancer {
     this.#silent.add(server);
   }
 
+  /** A client has run out of time among silent servers. Only that justifies test connections to servers that may be healthy. */
+  findSilentServers(): void {
+    this.#silent?.survey();
+  }
+
   /** The server works. */
   reached({ address }: Server): void {
     const usage = this.#usages.get(address);

@@ -35,18 +35,35 @@ export class SilentServers {
     this.#owner = owner;
   }
 
-  /** A client has waited for the server in vain. Two silent servers suggest a host or a zone, so all others are then tested at once. */
+  /** A client has waited for the server in vain. */
   add(server: Server): void {
     if (this.#silent.has(server.address)) return;
     this.delete(server.address);
     this.#retestLater(server, 0);
-    if (this.#silent.size > 1) this.#survey();
   }
 
   delete(address: string): void {
     for (const timers of [this.#silent, this.#surveyed]) {
       timers.get(address)?.cancel();
       timers.delete(address);
+    }
+  }
+
+  /** Tests all other servers at once, if two silent ones suggest a host or a zone. */
+  survey(): void {
+    const nowMs = this.#host.nowMs();
+    if (this.#silent.size < 2 || nowMs - this.#surveyedAtMs < surveyIntervalMs) return;
+    this.#surveyedAtMs = nowMs;
+    for (const server of this.#owner.members()) {
+      const { address } = server;
+      if (this.#silent.has(address) || this.#surveyed.has(address)) continue;
+      const test = this.#test(server, (isSilent) => {
+        this.#surveyed.delete(address);
+        if (!isSilent) return;
+        this.#retestLater(server, 0);
+        this.#owner.onSilent(server);
+      });
+      this.#surveyed.set(address, test);
     }
   }
 
@@ -63,22 +80,5 @@ export class SilentServers {
       this.#silent.set(address, this.#test(current, onEnd));
     });
     this.#silent.set(address, pause);
-  }
-
-  #survey(): void {
-    const nowMs = this.#host.nowMs();
-    if (nowMs - this.#surveyedAtMs < surveyIntervalMs) return;
-    this.#surveyedAtMs = nowMs;
-    for (const server of this.#owner.members()) {
-      const { address } = server;
-      if (this.#silent.has(address) || this.#surveyed.has(address)) continue;
-      const test = this.#test(server, (isSilent) => {
-        this.#surveyed.delete(address);
-        if (!isSilent) return;
-        this.#retestLater(server, 0);
-        this.#owner.onSilent(server);
-      });
-      this.#surveyed.set(address, test);
-    }
   }
 }

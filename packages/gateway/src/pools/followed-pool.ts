@@ -162,6 +162,7 @@ export class FollowedPool {
     const endMs = performance.now() + maxTimeouts * this.#connectTimeoutMs;
     const tried = new Set<string>();
     let reason: string | undefined;
+    let timeouts = 0;
     while (wishes.client?.destroyed !== true) {
       const server = this.#select(wishes, tried) ?? (await this.#selectLastResort(wishes, tried));
       if (server === undefined) break;
@@ -177,11 +178,15 @@ export class FollowedPool {
         reason = messageOf(thrown);
         tried.add(server.address);
         this.failed(server, reason);
-        if (protocol === 'tcp' && isSilence(thrown)) this.#context.run(() => this.balancer.timedOut(server));
+        if (protocol === 'tcp' && isSilence(thrown)) {
+          timeouts++;
+          this.#context.run(() => this.balancer.timedOut(server));
+        }
         release();
       }
       if (performance.now() >= endMs) break;
     }
+    if (timeouts > 0) this.#context.run(() => this.balancer.findSilentServers());
     if (reason === undefined) throw this.obstacle;
     throw new RSerPoolError(ErrorCode.noElement, `pool '${this.name}': no server can be reached: ${reason}`);
   }
