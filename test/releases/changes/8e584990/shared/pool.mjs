@@ -9,11 +9,22 @@ const common = {
   log: silent,
 };
 
+/** @returns the options of its servers and clients */
+export async function startRegistrar(options) {
+  const timers = { keepAliveTimeoutMs: 90_000 };
+  const registrar = await Registrar.start({
+    ...common,
+    asap: '127.0.0.1:0',
+    enrp: '127.0.0.1:0',
+    timers,
+    ...options,
+  });
+  return { ...common, registrars: [registrar.asapAddress] };
+}
+
 /** Opens a session at a first server, which closes it on 'drain', and starts a second server. */
 export async function startPool(serve, sessionOptions, processingTimeoutMs = 60_000) {
-  const timers = { keepAliveTimeoutMs: 90_000 };
-  const registrar = await Registrar.start({ ...common, asap: '127.0.0.1:0', enrp: '127.0.0.1:0', timers });
-  const network = { ...common, registrars: [registrar.asapAddress] };
+  const network = await startRegistrar();
   const options = { ...network, pool: 'rows', timeoutMs: 60_000, processingTimeoutMs };
   const first = await PoolElement.register({ ...options, serve: (served) => serve(served, true) });
   const accepted = once(first, 'session');
