@@ -1,6 +1,6 @@
 import { assert, expect, test } from 'vitest';
 import { VirtualSite } from '../src/failure-table/run-failure-world.ts';
-import { virtualClients } from '../src/failure-table/virtual-clients.ts';
+import { calls, virtualClients } from '../src/failure-table/virtual-clients.ts';
 
 // The bounds are what it costs if any two failures condemn a host. If none do, it costs 30 and 20.
 test.each([
@@ -16,3 +16,22 @@ test.each([
   expect(answers).toHaveLength(120);
   expect(answers.filter((server) => server === null).length).toBeLessThanOrEqual(maxSlow);
 });
+
+test.each([1, 2, 3])(
+  'idle connections do not keep a call on its silent, preferred host (seed %d)',
+  (seed) => {
+    const plain = calls(500);
+    const client: typeof plain = {
+      ...plain,
+      user: { ...plain.user, items: Infinity },
+      server: (name) => ({
+        ...plain.server(name),
+        policy: { name: 'priority', priority: name.startsWith('a') ? 2 : 1 },
+      }),
+    };
+    const site = new VirtualSite(seed, client, 2_000);
+    expect(new Set(site.observe(40_000).answers).size).toBe(8);
+    site.firewall(['a']);
+    expect(site.observe(10_000).answers).toEqual(Array(5).fill(expect.stringMatching(/^[bc]/)));
+  },
+);

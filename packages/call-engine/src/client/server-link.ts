@@ -230,15 +230,16 @@ export class ServerLink implements AssociationHandler {
     return this.isReady && this.#calls.size === 0 && mayRepeat;
   }
 
-  get connection(): Pick<Association, 'isPeerOverdue'> {
+  get connection(): Pick<Association, 'peerSilenceMs'> {
     return this.#association;
   }
 
   /** How its server has failed, if the link has ended for this reason. */
   failureFor(reason: FailoverReason): ElementFailure {
-    const { silenceTimeoutMs, connectTimeoutMs = Infinity } = this.#options;
-    if (this.#wasUp) return failureOfConnection(this.#association, reason, silenceTimeoutMs);
-    return failureToConnect(this.#association, this.ageMs, this.ageMs >= connectTimeoutMs);
+    const { connectTimeoutMs = Infinity } = this.#options;
+    if (!this.#wasUp) return failureToConnect(this.#association, this.ageMs, this.ageMs >= connectTimeoutMs);
+    // A server of calls answers probes whatever its handlers do, so its silence is that of the process.
+    return reason === 'silent' ? { cause: 'silence' } : failureOfConnection(this.#association, reason);
   }
 
   /** If not, the sender is told when there is. */

@@ -10,10 +10,10 @@ const refusalCountsMs = 1_000;
 const maxAddresses = 4_096;
 
 /** A failure of a server, with its place and time. */
-export interface ServerFailure extends ElementFailure {
+export type ServerFailure = ElementFailure & {
   readonly addresses: readonly IpAddress[];
   readonly atMs: number;
-}
+};
 
 interface SignsOfLife<Key> {
   /** When the last connection to any server at the address came up. */
@@ -53,7 +53,7 @@ export class SuspectHosts<Key> {
     for (const failure of failures.values()) {
       if (failure.cause === 'refused' && nowMs - failure.atMs >= refusalCountsMs) continue;
       for (const address of failure.addresses) {
-        if (twice.has(address) || this.#isAliveDespite(failure, address, failures)) continue;
+        if (twice.has(address) || this.#isAliveDespite(failure, address, failures, nowMs)) continue;
         (once.has(address) ? twice : once).add(address);
       }
     }
@@ -64,18 +64,18 @@ export class SuspectHosts<Key> {
     failure: ServerFailure,
     address: IpAddress,
     failures: ReadonlyMap<Key, ServerFailure>,
+    nowMs: number,
   ): boolean {
     const signs = this.#signs.get(address);
-    if (signs === undefined) return false;
-    // Only the second half of the silence counts, because packets may have been under way at its start.
-    const hasAcceptedSince = signs.connectedAtMs > failure.atMs - failure.silentMs / 2;
-    // Servers that accept and then reset must not vouch for each other.
-    if (hasAcceptedSince && failure.cause !== 'refused') return true;
-    // A firewall can drop new connections, and keep the open ones.
-    if (failure.cause === 'connect-timeout') return false;
+    if (signs === undefined || failure.cause === 'unexplained') return false;
+    // A firewall can drop new connections, and keep the open ones. Packets may still have been under way in the first half of the wait.
+    if (failure.cause === 'connect-timeout') return signs.connectedAtMs > failure.atMs - failure.waitedMs / 2;
+    if (failure.cause === 'silence' && signs.connectedAtMs > failure.atMs) return true;
     for (const { server, connection } of signs.connections) {
-      const isAnswering = failure.cause === 'refused' || connection.isPeerOverdue === false;
-      if (isAnswering && !failures.has(server)) return true;
+      if (failures.has(server)) continue;
+      // An idle connection to a dead host stays open for a while, so only a later packet disproves silence.
+      const heardAtMs = nowMs - (connection.peerSilenceMs ?? Infinity);
+      if (failure.cause === 'refused' || heardAtMs > failure.atMs) return true;
     }
     return false;
   }

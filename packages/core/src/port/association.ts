@@ -110,6 +110,8 @@ export interface Association {
   readonly isPeerStalled?: boolean;
   /** The peer has missed a heartbeat, but is not yet lost. Not every transport can tell. */
   readonly isPeerOverdue?: boolean;
+  /** The time since anything, even a heartbeat, last came from the peer's process. Not every transport can tell. */
+  readonly peerSilenceMs?: number;
   /**
    * Our own SCTP probes its peers to notice a killed process. With many peers, it does so less often while `isIdle` says that nobody
    * waits for this one. It asks again after each message.

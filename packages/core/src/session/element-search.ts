@@ -34,8 +34,6 @@ export interface ElementSearchOptions {
   readonly openTimeoutMs: number;
   /** How long an element that failed is avoided while there are others. */
   readonly avoidFailedElementMs: number;
-  /** How long the owner waits before it leaves an element as 'silent'. */
-  readonly silenceTimeoutMs: number;
 }
 
 export interface ElementSearchOwner {
@@ -154,8 +152,8 @@ export class ElementSearch {
     { element, association }: Pick<ElementConnection, 'element' | 'association'>,
     reason: FailoverReason,
   ): void {
-    const { selector, poolHandle, silenceTimeoutMs } = this.#options;
-    const failure = failureOfConnection(association, reason, silenceTimeoutMs);
+    const { selector, poolHandle } = this.#options;
+    const failure = failureOfConnection(association, reason);
     selector.reportFailure(poolHandle, element.elementId, failure);
   }
 

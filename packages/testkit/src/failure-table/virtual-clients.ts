@@ -40,13 +40,17 @@ export const virtualClients: Readonly<Record<string, VirtualClient>> = {
     ...sessions(CommitSessionEngine, 3_000),
     server: () => ({ service: (context) => chainService(context, { ...noCommitCounts }) }),
   },
-  calls: {
+  calls: calls(5_000),
+};
+
+export function calls(silenceTimeoutMs: number): VirtualClient {
+  return {
     user: { staleCacheMs: 1_000 },
     server: (name) => ({ service: (context) => nameService(name, context) }),
     lookupsPerRequest: 0,
-    start: startCalls,
-  },
-};
+    start: (user) => startCalls(user, silenceTimeoutMs),
+  };
+}
 
 function partsOf(
   user: UserProcess,
@@ -91,8 +95,8 @@ function sessions(Engine: typeof SessionEngine | typeof CommitSessionEngine, lif
   return { user: {}, server: () => ({}), lookupsPerRequest: 2, start };
 }
 
-function startCalls(user: UserProcess): Request {
-  const client = new CallClient({ ...partsOf(user), silenceTimeoutMs: 5_000 });
+function startCalls(user: UserProcess, silenceTimeoutMs: number): Request {
+  const client = new CallClient({ ...partsOf(user), silenceTimeoutMs });
   return (onServed) => {
     const timeout = user.host.setTimer(callTimeoutMs, () => call.cancel());
     const order = { method: 'name', deadlineMs: user.host.nowMs() + callTimeoutMs };

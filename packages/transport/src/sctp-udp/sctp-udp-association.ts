@@ -156,6 +156,10 @@ export class SctpUdpAssociation implements Association {
     return this.#phase === 'up' ? this.#association.roundTripTimeMs() : undefined;
   }
 
+  get peerSilenceMs(): number {
+    return this.#association.peerSilenceMs;
+  }
+
   get isPeerOverdue(): boolean {
     const paths = this.paths();
     return paths.length > 0 && paths.every(({ state }) => state !== 'active');

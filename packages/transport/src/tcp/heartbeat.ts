@@ -43,6 +43,7 @@ export class Heartbeat {
   #stopTicks: (() => void) | undefined;
   #intervalMs = 0;
   #silentIntervals = 0;
+  #receivedAtMs = -Infinity;
   #token = 0;
   #sentAtMs: number | undefined;
   #peerHeartbeatAtMs = -Infinity;
@@ -59,6 +60,10 @@ export class Heartbeat {
 
   get roundTripTimeMs(): number | undefined {
     return this.#roundTripTime.smoothedMs;
+  }
+
+  get silenceMs(): number {
+    return performance.now() - this.#receivedAtMs;
   }
 
   /** Nothing has arrived for a whole interval after a heartbeat. */
@@ -82,6 +87,7 @@ export class Heartbeat {
 
   /** Call this for any data from the peer. */
   received(): void {
+    this.#receivedAtMs = performance.now();
     this.#silentIntervals = 0;
   }
 

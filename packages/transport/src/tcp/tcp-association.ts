@@ -126,6 +126,10 @@ export class TcpAssociation implements Association {
     return this.#sender.outbox.bytes;
   }
 
+  get peerSilenceMs(): number {
+    return this.#heartbeat.silenceMs;
+  }
+
   get isPeerOverdue(): boolean {
     return this.#heartbeat.isOverdue;
   }
