@@ -1,4 +1,5 @@
 import { createSocket } from 'node:dgram';
+import { Resolver } from 'node:dns/promises';
 import { once } from 'node:events';
 import { buffer } from 'node:stream/consumers';
 import dns, { type Answer, type OptAnswer, type Packet, type RecordType } from 'dns-packet';
@@ -185,4 +186,18 @@ test('the records of a pool of 128 keep their order', () => {
   const zone = zoneOf(Array.from({ length: 128 }, (_, index) => server(index + 1)));
   zone.rotate('web.pool');
   expect(ask(zone, 'web.pool', 'SRV').data[0]).toMatchObject({ port: 1 });
+});
+
+test.each([
+  ['a-rather-long-pool-name', 500],
+  ['web', 1_024],
+])("Node's resolver gets all SRV records of %s with %d servers", async (name, count) => {
+  const { options } = await poolOf([]);
+  const balancer = balancerOf(Array.from({ length: count }, (_, index) => server(7_000 + index)));
+  const port = await portOf(
+    startDnsServer(new Zone('pool', 1, [[name, { isKnown: true, balancer }]]), options),
+  );
+  const resolver = new Resolver();
+  resolver.setServers([`127.0.0.1:${port}`]);
+  expect(await resolver.resolveSrv(`_http._tcp.${name}.pool`)).toHaveLength(count);
 });

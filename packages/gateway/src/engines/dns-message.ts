@@ -2,6 +2,7 @@
 import dns, { type Answer, type Question } from 'dns-packet';
 
 export const headerBytes = 12;
+const maxMessageBytes = 65_535;
 /** A pointer has two set bits, and 14 for an offset (RFC 1035 section 4.1.4). */
 const pointerFlag = 0xc000;
 const maxOffset = 0x3fff;
@@ -62,7 +63,9 @@ export function encodeResponse(
   const authorityCount = answerCount === answers.length ? fill([authorities]) : 0;
   const isTruncated = answerCount + authorityCount < answers.length + authorities.length;
   // Leaving out additional records is no truncation (RFC 2181 section 9), but a part of a name's addresses would pass for all.
-  const additionalCount = isTruncated ? 0 : fill(byOwner(additionals));
+  const additionalCount = isTruncated
+    ? 0
+    : fill(fitUncompressed(byOwner(additionals), maxMessageBytes - sizeBytes - tail.length));
   if (isTruncated) head.writeUInt16BE(head.readUInt16BE(2) | dns.TRUNCATED_RESPONSE, 2);
   head.writeUInt16BE(answerCount, 6);
   head.writeUInt16BE(authorityCount, 8);
@@ -77,6 +80,19 @@ function encodeRecord(record: Answer, ownerOffset?: number): Buffer {
   const bytes = dns.encode({ answers: [{ ...record, name: '.' }] }).subarray(headerBytes - 1);
   bytes.writeUInt16BE(pointerFlag | ownerOffset);
   return bytes;
+}
+
+/** Node's resolver, c-ares, rejects a whole response that fits into a message only with the pointers to its SRV targets. */
+function* fitUncompressed(
+  groups: Iterable<readonly Answer[]>,
+  roomBytes: number,
+): Iterable<readonly Answer[]> {
+  let sizeBytes = 0;
+  for (const group of groups) {
+    sizeBytes += dns.encodingLength({ answers: [...group] }) - headerBytes;
+    if (sizeBytes > roomBytes) return;
+    yield group;
+  }
 }
 
 function byOwner(records: readonly Answer[]): Iterable<readonly Answer[]> {
