@@ -34,7 +34,7 @@ test('once a client has run out of time, no other tries a silent server until it
     expect(selected()).toEqual(new Set([40]));
   }
   answering.add(1).add(7);
-  clock.runFor(16_000 + timeoutMs + 1);
+  clock.runFor(1_000 + timeoutMs + 1);
   expect(selected()).toEqual(new Set([1, 7, 40]));
 });
 

@@ -1,9 +1,8 @@
-import { backOffMs } from '@rserpool/core';
 import type { Host, Timer } from '@rserpool/core';
 import type { Server } from './server.ts';
 
-/** The pause before a silent server is tested again. */
-const retestMs = { min: 1_000, max: 16_000 };
+/** The pause before a silent server is tested again. An unanswered test costs it nothing, and a backoff would delay its return. */
+const retestMs = 1_000;
 /** The least time between two tests of the whole pool. */
 const surveyIntervalMs = 10_000;
 
@@ -39,7 +38,7 @@ export class SilentServers {
   add(server: Server): void {
     if (this.#silent.has(server.address)) return;
     this.delete(server.address);
-    this.#retestLater(server, 0);
+    this.#retestLater(server);
   }
 
   delete(address: string): void {
@@ -60,21 +59,21 @@ export class SilentServers {
       const test = this.#test(server, (isSilent) => {
         this.#surveyed.delete(address);
         if (!isSilent) return;
-        this.#retestLater(server, 0);
+        this.#retestLater(server);
         this.#owner.onSilent(server);
       });
       this.#surveyed.set(address, test);
     }
   }
 
-  #retestLater(server: Server, earlierTests: number): void {
+  #retestLater(server: Server): void {
     const { address } = server;
     const onEnd = (isSilent: boolean): void => {
-      if (isSilent) return this.#retestLater(server, earlierTests + 1);
+      if (isSilent) return this.#retestLater(server);
       this.#silent.delete(address);
       this.#owner.onAnswering(server);
     };
-    const pause = this.#host.setTimer(backOffMs(retestMs, earlierTests), () => {
+    const pause = this.#host.setTimer(retestMs, () => {
       // The server may have registered further IP addresses since.
       const current = this.#owner.members().find((member) => member.address === address) ?? server;
       this.#silent.set(address, this.#test(current, onEnd));
