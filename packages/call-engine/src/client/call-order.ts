@@ -23,6 +23,8 @@ export interface CallOrder {
   readonly deadlineMs?: number;
   /** The application has set the deadline, so it also holds for a stream. */
   readonly isDeadlineExplicit?: boolean;
+  /** The application has given a signal, so it may have much less time than the deadline says. */
+  readonly hasSignal?: boolean;
   /** The property of the input that comes in parts; empty for the input itself. */
   readonly upload?: string | undefined;
   /** Defined if this client only relays the call. */

@@ -301,7 +301,7 @@ export class CallSession implements CallOwner {
       return true;
     }
     const search = (this.#search ??= new ServerSearch(this.#client, this));
-    search.start(method, order.deadlineMs);
+    search.start(method, order);
     return !search.isWaiting;
   }
 

@@ -1,6 +1,7 @@
 import { backOffMs, withJitterMs } from '@rserpool/core';
 import type { FailoverReason, SelectedElement, Timer } from '@rserpool/core';
 import { callFailures } from '../call-failures.ts';
+import type { CallOrder } from './call-order.ts';
 import type { ClientParts, Refusal, Searcher } from './client-parts.ts';
 import { greetingMs } from './server-choice.ts';
 import type { ServerLink } from './server-link.ts';
@@ -97,9 +98,11 @@ export class ServerSearch {
   #review: Timer | undefined;
   /** Of the call that needs a server. */
   #method = '';
-  #deadlineMs = Infinity;
+  #order: CallOrder | undefined;
   /** The time that this call had left when its search began. */
   #timeLimitMs = Infinity;
+  /** The first round in which it may wait for a shared lookup. */
+  #firstPacedRound = 0;
   #lastReason: FailoverReason | undefined;
   /** The server that had the session before. */
   #left: { readonly link: ServerLink; readonly reason: FailoverReason } | undefined;
@@ -130,12 +133,15 @@ export class ServerSearch {
   }
 
   /** Goes on, unless it waits for something. */
-  start(method: string, deadlineMs = Infinity): void {
+  start(method: string, order: CallOrder): void {
     if (this.isWaiting) return;
     const client = this.#client;
     this.#method = method;
-    if (deadlineMs !== this.#deadlineMs) this.#timeLimitMs = deadlineMs - client.options.host.nowMs();
-    this.#deadlineMs = deadlineMs;
+    if (order !== this.#order) {
+      this.#order = order;
+      this.#timeLimitMs = (order.deadlineMs ?? Infinity) - client.options.host.nowMs();
+      this.#firstPacedRound = order.hasSignal === true ? this.#rounds + 1 : 0;
+    }
     // Before a call waits, or fails for its state, servers that have failed get another chance.
     const exclude = this.#excluded(this.#isOverloaded || (this.#rounds === 0 && this.#refusal === undefined));
     const recommended = this.#left?.link.recommended.find(({ elementId }) => !exclude.has(elementId));
@@ -224,7 +230,8 @@ export class ServerSearch {
   #select(exclude: ReadonlySet<number>, onEnd: (element?: SelectedElement) => void): Timer | undefined {
     const { selector, poolHandle } = this.#client.options;
     // A refused call fails fast, and a ready link can serve a call although no registrar lists its server.
-    const mayWait = this.#refusal === undefined && !this.#client.links.hasReady;
+    const mayWait =
+      this.#rounds >= this.#firstPacedRound && this.#refusal === undefined && !this.#client.links.hasReady;
     const asked = { isOver: false };
     const selection = selector.select(
       poolHandle,

@@ -122,6 +122,7 @@ export class OutgoingCall implements CallObserver {
       keyOrder,
       deadlineMs: this.#deadlineMs,
       isDeadlineExplicit: this.#isDeadlineExplicit,
+      hasSignal: options.signal !== undefined && target.gatewayKeyMark === undefined,
       upload: upload?.property,
       countsEarlierTry,
     };
