@@ -14,6 +14,7 @@ import { sourceTest } from './forwarding/allowed-sources.ts';
 import type { DataPlane, DataPlaneOptions } from './forwarding/data-plane.ts';
 import { dataPlaneFor, whyUnusable } from './forwarding/data-planes.ts';
 import { SipDns, systemDns } from './forwarding/sip-dns.ts';
+import { openBeacon } from './recovery/address-beacon.ts';
 import { AddressProbe } from './recovery/address-probe.ts';
 import { untilHandedOver, untilSuccessorListens } from './recovery/handover.ts';
 import type { Partnership, PartnershipEvents, SharedAddress } from './recovery/partnership.ts';
@@ -237,7 +238,7 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
       ? calls
       : new CallTable(host, { onCall: ignore, onCallGone: ignore, onPortsFree: ignore });
     const events: Omit<PartnershipEvents, 'send'> = {
-      address: this.#sharedAddress(),
+      address: await this.#sharedAddress(),
       onActive: (reason) => {
         const isStartup = !this.#hasServed && this.#partnership?.hasYielded !== true;
         this.#serve(reason, isStartup ? 'startup' : 'takeover').catch((error: unknown) => {
@@ -259,16 +260,22 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
     if (this.#service.obstacle !== undefined) this.#onObstacle(this.#service.obstacle);
   }
 
-  #sharedAddress(): SharedAddress {
+  async #sharedAddress(): Promise<SharedAddress> {
+    const { address, interface: device, user } = this.#options;
     const { protocol, blindMs, returnHost } = this.#plane;
-    const probe = new AddressProbe(this.#options.address, (result) =>
-      this.#partnership?.onProbeResult(result),
+    const probe = new AddressProbe(address, (result) => this.#partnership?.onProbeResult(result));
+    const onBeacon = (): void => this.#partnership?.onBeacon();
+    const beacon =
+      device === undefined ? undefined : await openBeacon(address, device, user?.log ?? silent, onBeacon);
+    this.#endings.push(
+      () => probe.close(),
+      () => beacon?.close(),
     );
-    this.#endings.push(() => probe.close());
     const packets = (): number => protocol.calls.clientPackets;
     return {
       clientMedia: returnHost === undefined ? undefined : { packets, blindMs },
       probe: () => probe.ask(),
+      sendBeacon: () => beacon?.send(),
       announce: () => this.#service.announce(),
     };
   }

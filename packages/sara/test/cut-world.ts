@@ -21,8 +21,8 @@ type Links = Readonly<Record<Neighbour, (typeof linkStates)[number]>>;
 
 export interface Cut {
   readonly plane: 'proxy' | 'kernel' | 'direct';
-  /** 'dropped' and 'reset' cut only the connection. To the engines, keys that differ are the same. */
-  readonly between: 'up' | 'dropped' | 'reset' | 'isolated';
+  /** 'dropped' and 'reset' cut only the connection. To the engines, keys that differ are the same. 'firewalled' passes only beacons. */
+  readonly between: 'up' | 'dropped' | 'reset' | 'firewalled' | 'isolated';
   readonly active: Links;
   readonly standby: Links;
   /** What happens after the link between the dispatchers has been cut for a while. */
@@ -40,7 +40,7 @@ export function* allCuts(): Generator<Cut> {
   const links = linkStates.flatMap((phones) => linkStates.map((server) => ({ phones, server })));
   const ends = links.flatMap((active) => links.map((standby) => ({ active, standby })));
   for (const plane of ['proxy', 'kernel', 'direct'] as const)
-    for (const between of ['up', 'dropped', 'reset', 'isolated'] as const)
+    for (const between of ['up', 'dropped', 'reset', 'firewalled', 'isolated'] as const)
       for (const later of ['nothing', 'the standby restarts', 'the other links are cut'] as const)
         yield* ends.map((each) => ({ plane, between, later, ...each }));
 }
@@ -62,7 +62,8 @@ export async function runCut(cut: Cut, seed: number): Promise<readonly string[]>
 
   const mustServe = works(cut.active) || (works(cut.standby) && isRevealed(cut));
   if (mustServe && !(await world.hasAudio())) violations.push('no audio during the cut');
-  const mayBothServe = !world.canProbe && cut.between !== 'up';
+  const hasBeacons = world.canBroadcast && works(cut.active);
+  const mayBothServe = !world.canProbe && !hasBeacons && cut.between !== 'up';
   if (!mayBothServe && world.serving.length > 1) violations.push('both serve during the cut');
 
   world.heal();
@@ -83,8 +84,10 @@ function works({ phones, server }: Links): boolean {
 }
 
 /** Whether the standby can learn that the active dispatcher fails. docs/reference/sara.md names the two cases in which it cannot. */
-function isRevealed({ active, between, later }: Cut): boolean {
+function isRevealed({ plane, active, between, later }: Cut): boolean {
   if (between === 'isolated') return later !== 'the other links are cut';
+  // A dispatcher that sees media sends no beacon unless some comes after the cut.
+  if (between === 'firewalled' && plane !== 'direct' && later !== 'the other links are cut') return true;
   return active.phones === 'no carrier' || active.server !== 'up';
 }
 
@@ -115,6 +118,10 @@ export class CutWorld {
 
   /** Probes go through the interfaces for phones. */
   get canProbe(): boolean {
+    return this.#between !== 'firewalled' && this.canBroadcast;
+  }
+
+  get canBroadcast(): boolean {
     return this.#between !== 'isolated' && this.links.every(({ phones }) => phones !== 'no carrier');
   }
 
@@ -178,6 +185,7 @@ class DispatcherHost {
   readonly #sampledAtMs = { phones: -Infinity, server: -Infinity };
   #returnedAtMs = 0;
   #announcementsLeft = 0;
+  #replaceableChecks = 0;
   #obstacle: string | undefined;
 
   constructor(world: CutWorld, index: 0 | 1) {
@@ -193,6 +201,7 @@ class DispatcherHost {
         clientMedia: world.plane === 'direct' ? undefined : media,
         probe: () => host.setTimer(1, () => this.#probeAddress()),
         announce: () => this.announce(),
+        sendBeacon: () => host.setTimer(1, () => this.#sendBeacon()),
       },
       onActive: () => {
         this.dispatcher.onActive();
@@ -269,6 +278,11 @@ class DispatcherHost {
       this.partnership.onProbeResult('served');
   }
 
+  #sendBeacon(): void {
+    const other = this.#world.hosts[this.index === 0 ? 1 : 0];
+    if (this.#world.canBroadcast && other.#node.alive && !other.#node.holding) other.partnership.onBeacon();
+  }
+
   #probeServer(): void {
     const { partnership } = this;
     const { elementId } = one;
@@ -290,7 +304,9 @@ class DispatcherHost {
     const lacksCarrier = Object.values(this.#links).includes('no carrier');
     if (lacksCarrier) this.#announcementsLeft = 10;
     else if (this.serves && this.#announcementsLeft-- > 0) this.announce();
-    const yields = lacksCarrier && (!this.serves || this.partnership.mayBeReplaced);
+    this.#replaceableChecks =
+      lacksCarrier && this.partnership.mayBeReplaced ? this.#replaceableChecks + 1 : 0;
+    const yields = lacksCarrier && (!this.serves || this.#replaceableChecks > 2);
     const obstacle = yields ? 'no carrier' : undefined;
     if (obstacle !== this.#obstacle) this.partnership.onObstacle(obstacle);
     this.#obstacle = obstacle;

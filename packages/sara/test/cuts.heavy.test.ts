@@ -27,6 +27,7 @@ test.each([
   ['process', 'up', 30],
   ['machine', 'up', 400],
   ['process', 'dropped', 900],
+  ['process', 'firewalled', 900],
 ] as const)(
   'when the active %s dies and the link is %s, the standby serves within %i ms',
   async (how, between, limitMs) => {
@@ -44,6 +45,25 @@ test('a dispatcher that pauses during a split is not replaced by an outdated cop
   await world.runFor(350);
   world.network.resume(addresses[0]);
   await world.runFor(2_000);
+  expect(world.serving.map(({ index }) => index)).toEqual([0]);
+});
+
+test('a server that stalls during a split changes no role', async () => {
+  const world = await worldAfter('dropped');
+  for (const server of ['silent', 'up'] as const) {
+    world.links = [
+      { phones: 'up', server },
+      { phones: 'up', server },
+    ];
+    await world.runFor(3_000);
+    expect(world.serving.map(({ index }) => index)).toEqual([0]);
+  }
+});
+
+test('behind a firewall, the standby still waits when the calls have ended', async () => {
+  const world = await worldAfter('firewalled');
+  world.isTalking = false;
+  await world.runFor(60_000);
   expect(world.serving.map(({ index }) => index)).toEqual([0]);
 });
 

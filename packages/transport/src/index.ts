@@ -15,6 +15,7 @@ export * from './host-failures.ts';
 export * from './limits.ts';
 export { eventLoopMeter, processorMeter } from './load-meters.ts';
 export { AddressAnnouncer } from './linux/address-announcer.ts';
+export { BroadcastSocket } from './linux/broadcast-socket.ts';
 export { FrameSocket, virtualHeaderBytes } from './linux/frame-socket.ts';
 export type { FilterInstruction } from './linux/frame-socket.ts';
 export * from './real-time.ts';

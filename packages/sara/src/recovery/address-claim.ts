@@ -45,6 +45,8 @@ export interface Separation {
 export class AddressClaim {
   /** As of the last update. */
   state: AddressState = 'own';
+  /** It has got its clients' traffic since the dispatchers lost each other. That also holds between calls. */
+  isEstablished = false;
   readonly #host: Host;
   readonly #media: ClientMedia | undefined;
   readonly #announce: () => void;
@@ -97,6 +99,9 @@ export class AddressClaim {
     this.#packets = packets;
     this.state = separation === undefined ? 'own' : this.#stateDuring(separation);
     const defends = separation?.hearsServers === true && this.#carriesCalls(separation);
+    if (separation === undefined || this.#isDiverted) this.isEstablished = false;
+    else if (defends && (this.#media === undefined || this.#run.lastMs >= separation.sinceMs + provenMs))
+      this.isEstablished = true;
     if (defends || nowMs - this.#reunitedAtMs < reunionMs) this.#announceEvery(announceIntervalMs);
     else if (separation === undefined) this.#announceEvery(refreshIntervalMs);
     return defends;

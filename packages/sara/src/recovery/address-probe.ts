@@ -69,7 +69,7 @@ export class AddressProbe {
 
 /**
  * Reads the datagrams that come to the virtual IP, and answers the partner's probes among them.
- * @param onProbe returns whether this dispatcher serves
+ * @param onProbe returns whether to answer
  * @param onOther gets all other datagrams
  */
 export function answerProbes(
@@ -79,8 +79,8 @@ export function answerProbes(
 ): Socket {
   return socket.on('message', (data, { address: host, port }) => {
     const answer = answerFor(data);
-    if (answer !== undefined && isPort(port) && onProbe()) socket.send(answer, port, host);
-    else onOther?.(data, { host, port });
+    if (answer === undefined) onOther?.(data, { host, port });
+    else if (isPort(port) && onProbe()) socket.send(answer, port, host);
   });
 }
 

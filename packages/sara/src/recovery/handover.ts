@@ -28,6 +28,7 @@ export async function untilHandedOver(
   do {
     await nextTurn(); // what waits to be sent has left
     if (isReplaced(partnership) && partnership.replication.isInStep) return true;
+    if (!partnership.isActive() && partnership.isSplit) return true; // its copy is outdated
     const isReady = partnership.isActive() && partnership.isStandbyReady;
     const { copied, version } = partnership.replication;
     if (partnership.isActive() && !hasTried && (isReady || copied > lastCopied)) {

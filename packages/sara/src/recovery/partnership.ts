@@ -36,6 +36,8 @@ export interface SharedAddress {
   probe(): void;
   /** Tells the neighbours once that this host has it. */
   announce(): void;
+  /** If it reaches the partner, it goes to its {@link Partnership.onBeacon}. */
+  sendBeacon(): void;
 }
 
 /** 'closed': the host that has the address says that no process has the port. */
@@ -69,6 +71,8 @@ const lastProbeMs = 20;
 const defenceEpochs = 3;
 /** Packet counts are copied every five seconds. */
 const beatsPerCount = 100;
+const beatsPerBeacon = 2;
+const noAnswer = 'the other dispatcher does not answer';
 
 /** After `cutOffMs` without a word from anybody, a dispatcher is cut off itself. It waits `startMs` for another one at the start. */
 export function timesFor(takeoverMs = defaultTakeoverMs): Times {
@@ -81,8 +85,8 @@ export function timesFor(takeoverMs = defaultTakeoverMs): Times {
  * Whoever was stopped for a while may neither serve, since the other one does by now, nor take over, since the silence was its own. So each watches
  * its own clock. The same is true for one whose network cable was pulled, so each listens to the servers too.
  *
- * Silence on their connection is no proof of death: the standby then probes the virtual IP, and waits for as long as that is answered. If
- * that way is cut too, both serve, and {@link AddressClaim} decides who gets the traffic.
+ * Silence on their connection is no proof of death: the standby then probes the virtual IP, and waits for as long as that is answered, or
+ * beacons come. If those ways are cut too, both serve, and {@link AddressClaim} decides who gets the traffic.
  *
  * One that cannot serve, as without its network interface, is 'starting' until it can. So its partner, of any release, takes over
  * from it, and neither hands over to it nor counts it as a standby.
@@ -130,7 +134,7 @@ export class Partnership {
   #beats = 0;
   /** Set at each takeover. */
   #claim: AddressClaim | undefined;
-  /** When a probe of the virtual IP was last answered, by either dispatcher. */
+  /** When the partner's last probe, answer or beacon came. */
   #probedAtMs = -Infinity;
   /**
    * What has become of the partner since its last message. 'closing': its connection has ended, and the last probe is under way. 'dead'
@@ -196,15 +200,20 @@ export class Partnership {
     return this.#hasPartner && this.partner.state !== 'starting';
   }
 
-  /** Set while this one serves, and the partner may do so too. */
+  /** Set while this one serves, and the partner may do so too. It begins early enough for a beacon to prevent that. */
   get #separation(): Separation | undefined {
-    if (this.#role !== 'active' || this.#host.nowMs() - this.#toldAtMs < this.#times.takeoverMs)
-      return undefined;
+    const silenceMs = this.#host.nowMs() - this.#toldAtMs;
+    if (this.#role !== 'active' || silenceMs < this.#times.takeoverMs - probeAfterMs) return undefined;
     return {
       sinceMs: this.#toldAtMs,
       mayPartnerLive: this.#fate !== 'dead',
       hearsServers: this.#host.nowMs() - (this.#answeredAtMs ?? Infinity) < this.#times.cutOffMs,
     };
+  }
+
+  /** If so, it lets a partner that still reaches them take over. */
+  get #missesServers(): boolean {
+    return this.#host.nowMs() - (this.#answeredAtMs ?? Infinity) >= this.#times.takeoverMs;
   }
 
   /** It takes no further part. */
@@ -226,12 +235,19 @@ export class Partnership {
     this.#tell();
   }
 
-  /** The partner probes the virtual IP. @returns whether this dispatcher serves */
+  /** The partner probes the virtual IP. @returns whether to answer, which makes it wait */
   onProbe(): boolean {
     if (!this.isActive()) return false;
     this.#hasPartner = true;
     this.#probedAtMs = this.#host.nowMs();
-    return true;
+    return !this.#missesServers;
+  }
+
+  /** The partner says that it gets the clients' traffic. */
+  onBeacon(): void {
+    if (this.isActive() && this.#separation !== undefined && this.#claim?.isEstablished === false)
+      this.#follow('the other dispatcher still carries the calls');
+    this.onProbeResult('served');
   }
 
   onProbeResult(result: ProbeResult): void {
@@ -432,9 +448,8 @@ export class Partnership {
     // Without a whole copy, a needless takeover costs calls, and copying keeps both busy.
     const patienceMs = this.replication.list > 0 ? this.#times.takeoverMs : this.#times.startMs;
     if (this.#role === 'starting' && silenceMs >= this.#times.startMs)
-      this.#serve('there is no other dispatcher');
-    else if (this.#role === 'standby' && silenceMs >= patienceMs && isProven)
-      this.#serve('the other dispatcher does not answer');
+      this.#serve(this.#fate === 'serving' ? noAnswer : 'there is no other dispatcher');
+    else if (this.#role === 'standby' && silenceMs >= patienceMs && isProven) this.#serve(noAnswer);
     this.#tell();
     if (this.#role === 'active') this.#defendAddress();
     else if (this.#host.nowMs() - this.#toldAtMs >= probeAfterMs) this.#events.address?.probe();
@@ -446,6 +461,9 @@ export class Partnership {
     const before = this.addressState;
     const defends = this.#claim?.update(this.#separation) === true;
     if (before !== 'own' && this.addressState === 'own') this.#calls.restartClocks();
+    const hasTraffic =
+      this.#claim?.isEstablished === true && this.addressState === 'own' && !this.#missesServers;
+    if (hasTraffic && this.#beats % beatsPerBeacon === 0) this.#events.address?.sendBeacon();
     if (!defends || this.#defendedSinceMs === this.#toldAtMs) return;
     this.#defendedSinceMs = this.#toldAtMs;
     this.#epoch += defenceEpochs;
@@ -500,7 +518,9 @@ export class Partnership {
       if (unseenMs >= Math.max(deadMs, this.#times.startMs)) this.#hasPartner = false;
       return;
     }
-    if (silenceMs < this.#times.cutOffMs || (this.#role === 'active' && !this.#hasPartner)) return;
+    // A partner that still probes has not taken over.
+    const servesAlone = this.#role === 'active' && (!this.#hasPartner || this.isSplit);
+    if (silenceMs < this.#times.cutOffMs || servesAlone) return;
     const wasActive = this.#role === 'active';
     this.#role = 'starting';
     this.#hasAllCalls = false;

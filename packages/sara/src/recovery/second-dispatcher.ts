@@ -75,12 +75,13 @@ function splitText({ isSplit, role, addressState }: Partnership): string {
     : ' The pair is split: the other dispatcher still serves at the virtual IP, so this one waits.';
 }
 
-/** A partner that is away is tried ten times a second, with the same result. */
+/** A partner that is away is tried ten times a second, with the same result. Its own attempts can fail in between. */
 function withoutRepeats(log: Log): Log {
-  let last = '';
+  let recent: readonly string[] = [];
   return (level, event, fields) => {
     const line = JSON.stringify([event, fields?.['text']]);
-    log(line === last ? 'debug' : level, event, fields);
-    if (level !== 'debug') last = line;
+    const isRepeat = recent.includes(line);
+    log(isRepeat ? 'debug' : level, event, fields);
+    if (level !== 'debug' && !isRepeat) recent = [...recent.slice(-2), line];
   };
 }

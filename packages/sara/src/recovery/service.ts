@@ -15,6 +15,8 @@ const retryMs = 1_000;
 const shortWaitMs = 2_000;
 /** The same if it could not. With its defaults, keepalived needs 1 s to check readiness, and then 3.6 s to become the master. */
 const longWaitMs = 15_000;
+/** If a switch restarts, both dispatchers lose their carrier. The partner has noticed and reported that within this time. */
+const carrierReportMs = 750;
 const addressPollMs = 5;
 /** A dispatcher that lacks an external address takes another turn when neither has been active at this many checks in a row. */
 const idleChecksUntilTurn = 2;
@@ -48,6 +50,8 @@ export class Service {
   #failure: { readonly text: string; readonly atMs: number } | undefined;
   #misses = 0;
   #idleChecks = 0;
+  /** Since when it has lacked a carrier, while its partner seemed able to serve. */
+  #replaceableSinceMs = Infinity;
   /** Each ends a wait for the next change of an address. */
   readonly #wakers: (() => void)[] = [];
 
@@ -218,12 +222,15 @@ export class Service {
   /** @returns the obstacle, if any. To yield closes all connections, so a dispatcher that nobody would replace waits for the carrier */
   #checkCarrier(): string | undefined {
     const problem = this.#moving.find(({ carrierProblem }) => carrierProblem !== undefined)?.carrierProblem;
+    const nowMs = performance.now();
+    const isReplaceable = problem !== undefined && this.#context.partnership()?.mayBeReplaced === true;
+    this.#replaceableSinceMs = isReplaceable ? Math.min(this.#replaceableSinceMs, nowMs) : Infinity;
     if (problem === undefined) {
       if (this.isCutOff) this.#plane.protocol.calls.restartClocks();
       this.#carrierProblems.onSuccess();
       return undefined;
     }
-    if (!this.#context.isActive() || this.#context.partnership()?.mayBeReplaced === true) return problem;
+    if (!this.#context.isActive() || nowMs - this.#replaceableSinceMs >= carrierReportMs) return problem;
     this.#carrierProblems.onFailure(problem);
     return undefined;
   }

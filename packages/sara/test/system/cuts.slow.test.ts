@@ -32,10 +32,11 @@ async function startTalking(plane: keyof typeof planes, programs?: readonly (str
 }
 
 /** Cuts the connection between the dispatchers, or everything between their hosts. It replaces an earlier cut. */
-function cut({ machines }: Site, what: 'connection' | 'everything' | 'nothing'): void {
+function cut({ machines }: Site, what: 'connection' | 'ip' | 'everything' | 'nothing'): void {
   for (const [machine, other] of [machines, [machines[1], machines[0]]] as const) {
     const rules = {
       connection: 'tcp dport 7060 drop; tcp sport 7060 drop;',
+      ip: `ip saddr { ${other.address}, ${address} } drop;`,
       everything: `ether saddr ${other.exec('cat', '/sys/class/net/eth0/address').trim()} drop;`,
       nothing: '',
     };
@@ -82,6 +83,28 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft')))('a pair of dispat
       await goesOn();
     },
   );
+
+  test.each(['proxy', 'kernel', 'direct'] as const)(
+    'takes over after a kill, although a firewall drops all IP packets between them: %s',
+    async (plane) => {
+      const { site, active, standby, goesOn } = await startTalking(plane);
+      cut(site, 'ip');
+      await standby.line('still serves', 'stderr');
+      await sleep(holdMs / 2);
+      await goesOn();
+      expect(site.machines.map(hasAddress)).toEqual([true, false]);
+      await stop(active, 'SIGKILL');
+      await goesOn();
+    },
+  );
+
+  test('lets the standby of a split pair end without an error', async () => {
+    const { site, standby } = await startTalking('proxy');
+    cut(site, 'connection');
+    await standby.line('still serves', 'stderr');
+    standby.kill('SIGTERM');
+    expect(await standby.end()).toMatchObject({ code: 0 });
+  });
 
   test('keeps its call when a firewall resets their connection', async () => {
     const { site, standby, goesOn } = await startTalking('proxy');
@@ -135,11 +158,13 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft')))('a pair of dispat
       machine.ip(...words('link set cable up'));
     }
     const [active, standby] = await site.startPair('--rtsp --address 192.0.2.100 --interface outer');
+    // A switch restarts, and the active one notices that first.
+    first.ip(...words('link set cable down'));
+    await active.line('cannot reach the network', 'stderr');
     second.ip(...words('link set cable down'));
     await standby.line('outer has no carrier', 'stderr');
     await active.event('standby-lost');
-    first.ip(...words('link set cable down'));
-    await active.line('cannot reach the network', 'stderr');
+    await sleep(2_000);
     expect(stateOf(first).role).toBe('active');
     second.ip(...words('link set cable up'));
     await standby.event('active');
