@@ -43,12 +43,12 @@ export const virtualClients: Readonly<Record<string, VirtualClient>> = {
   calls: calls(5_000),
 };
 
-export function calls(silenceTimeoutMs: number): VirtualClient {
+export function calls(silenceTimeoutMs: number, { hasSignal = false } = {}): VirtualClient {
   return {
     user: { staleCacheMs: 1_000 },
     server: (name) => ({ service: (context) => nameService(name, context) }),
     lookupsPerRequest: 0,
-    start: (user) => startCalls(user, silenceTimeoutMs),
+    start: (user) => startCalls(user, silenceTimeoutMs, hasSignal),
   };
 }
 
@@ -95,11 +95,11 @@ function sessions(Engine: typeof SessionEngine | typeof CommitSessionEngine, lif
   return { user: {}, server: () => ({}), lookupsPerRequest: 2, start };
 }
 
-function startCalls(user: UserProcess, silenceTimeoutMs: number): Request {
+function startCalls(user: UserProcess, silenceTimeoutMs: number, hasSignal: boolean): Request {
   const client = new CallClient({ ...partsOf(user), silenceTimeoutMs });
   return (onServed) => {
     const timeout = user.host.setTimer(callTimeoutMs, () => call.cancel());
-    const order = { method: 'name', deadlineMs: user.host.nowMs() + callTimeoutMs };
+    const order = { method: 'name', deadlineMs: user.host.nowMs() + callTimeoutMs, hasSignal };
     const call = client.call(order, {
       onEnd: (end) => {
         timeout.cancel();
