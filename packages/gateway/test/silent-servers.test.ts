@@ -28,7 +28,7 @@ test('once a client has run out of time, no other tries a silent server until it
   const { balancer, answering, timeOut, selected } = silentZone();
   timeOut(server(1));
   timeOut(server(2));
-  balancer.findSilentServers();
+  balancer.clientFailed([server(1), server(2)]);
   for (let count = 0; count < 30; count++) {
     clock.runFor(timeoutMs + 1);
     expect(selected()).toEqual(new Set([40]));

@@ -58,6 +58,9 @@ export const proxyCommand = defineCommand({
       'append a line of JSON for each request, connection or flow; - for standard output. While the disk is slow or full, 8 MiB of lines wait; further lines are dropped, and the log counts them',
     ),
     sendProxy: choice('<version>', 'send servers a PROXY protocol header', ['v1', 'v2']),
+    testSilent: flag(
+      'in tcp mode, retest silent servers with empty connections instead of clients, as http mode does',
+    ),
     acceptProxy: flag('require a PROXY protocol header from clients, and trust it'),
     ...gatewaySettings,
   },
@@ -93,6 +96,7 @@ export const proxyCommand = defineCommand({
       throw wrongOption('--listen', 'expected where to listen, such as --listen 8000');
     if (sendProxy !== undefined && mode !== 'tcp')
       throw wrongOption('--send-proxy', 'needs --mode tcp; --mode http sends X-Forwarded-For');
+    if (values.testSilent && mode === 'udp') throw wrongOption('--test-silent', 'needs --mode tcp or http');
     if (acceptProxy && mode === 'udp') throw wrongOption('--accept-proxy', 'needs --mode tcp or http');
     if (sticky !== undefined && sticky.by !== 'address' && mode !== 'http')
       throw wrongOption('--sticky', `a ${sticky.by === 'header' ? 'header' : 'cookie'} needs --mode http`);
@@ -126,6 +130,7 @@ export const proxyCommand = defineCommand({
           ...defaults,
           listen,
           sendProxy,
+          testSilent: values.testSilent,
           acceptProxy,
           sticky: sticky?.by === 'insert' ? { ...sticky, stateFile } : sticky,
           timeoutMs,

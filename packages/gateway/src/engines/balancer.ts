@@ -243,9 +243,10 @@ export class Balancer {
     this.#silent.add(server);
   }
 
-  /** A client has run out of time among silent servers. Only that justifies test connections to servers that may be healthy. */
-  findSilentServers(): void {
-    this.#silent?.survey();
+  /** A client has found no server, after waiting for these. Only that justifies test connections to servers that may be healthy. */
+  clientFailed(timedOut: readonly Server[]): void {
+    for (const server of timedOut) this.timedOut(server);
+    if (timedOut.length > 0) this.#silent?.survey();
   }
 
   /** The server works. */

@@ -35,6 +35,8 @@ export interface Wishes {
   readonly first?: (() => Server | undefined) | undefined;
   /** Once it is destroyed, no further server is tried. */
   readonly client?: { readonly destroyed: boolean };
+  /** What starts the background tests of a silent server: its timeout (the default), or only the failure of this client. */
+  readonly testsAfter?: 'timeout' | 'failure';
 }
 
 /** A connection that counts as a client of its server until it closes. */
@@ -162,7 +164,7 @@ export class FollowedPool {
     const endMs = performance.now() + maxTimeouts * this.#connectTimeoutMs;
     const tried = new Set<string>();
     let reason: string | undefined;
-    let timeouts = 0;
+    const timedOut: Server[] = [];
     while (wishes.client?.destroyed !== true) {
       const server = this.#select(wishes, tried) ?? (await this.#selectLastResort(wishes, tried));
       if (server === undefined) break;
@@ -179,14 +181,14 @@ export class FollowedPool {
         tried.add(server.address);
         this.failed(server, reason);
         if (protocol === 'tcp' && isSilence(thrown)) {
-          timeouts++;
-          this.#context.run(() => this.balancer.timedOut(server));
+          timedOut.push(server);
+          if (wishes.testsAfter !== 'failure') this.#context.run(() => this.balancer.timedOut(server));
         }
         release();
       }
       if (performance.now() >= endMs) break;
     }
-    if (timeouts > 0) this.#context.run(() => this.balancer.findSilentServers());
+    this.#context.run(() => this.balancer.clientFailed(timedOut));
     if (reason === undefined) throw this.obstacle;
     throw new RSerPoolError(ErrorCode.noElement, `pool '${this.name}': no server can be reached: ${reason}`);
   }
