@@ -81,11 +81,13 @@ async function install(): Promise<void> {
 function start(name: string, line: string): Subprocess {
   const [program, ...args] = line.split(' ');
   const file = program === 'rserpool' ? join(root, 'packages/cli/bin/rserpool.js') : 'library.js';
-  // Functions that V8 discards would hide a leak, and concurrent sweeping makes the heap's size inexact.
+  // Functions that V8 discards would hide a leak, the records of its optimiser look like one, and concurrent sweeping makes the heap's size inexact.
   const node = [
     process.execPath,
     '--expose-gc',
     '--no-flush-bytecode',
+    '--no-opt',
+    '--no-maglev',
     '--single-threaded-gc',
     '--import',
     './probe.js',
