@@ -4,10 +4,11 @@ import { retransmissionMs } from '../sessions/call-table.ts';
 import type { CallTable } from '../sessions/call-table.ts';
 import type { AddressState } from '../sessions/protocol.ts';
 import { AddressClaim } from './address-claim.ts';
-import type { ClientMedia, Separation } from './address-claim.ts';
+import type { Separation } from './address-claim.ts';
 import { replicationVersion } from './partner-messages.ts';
 import type { PartnerMessage, Role } from './partner-messages.ts';
 import { Replication } from './replication.ts';
+import type { ProbeResult, SharedAddress } from './shared-address.ts';
 
 export interface PartnershipOptions {
   /** Different for each. Of two that start together, the lower one becomes active. */
@@ -28,20 +29,6 @@ export interface PartnershipEvents {
   /** Without this, only the connection says whether the partner serves. */
   readonly address?: SharedAddress;
 }
-
-/** The virtual IP, as a partnership uses it. */
-export interface SharedAddress {
-  readonly clientMedia: ClientMedia | undefined;
-  /** Asks whether a dispatcher serves there. A result goes to {@link Partnership.onProbeResult}. */
-  probe(): void;
-  /** Tells the neighbours once that this host has it. */
-  announce(): void;
-  /** If it reaches the partner, it goes to its {@link Partnership.onBeacon}. */
-  sendBeacon(): void;
-}
-
-/** 'closed': the host that has the address says that no process has the port. */
-export type ProbeResult = 'served' | 'closed';
 
 /** What one dispatcher knows of the other. */
 export interface PartnerStatus {

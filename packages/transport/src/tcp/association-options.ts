@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import type { Association, AssociationHandler } from '@rserpool/core';
-import { encodeControlFrame, type MessageTransport } from '@rserpool/wire';
+import { encodeControlFrame, type HelloFrame, type MessageTransport } from '@rserpool/wire';
 import type { TransportLimits, TransportTiming } from '../limits.ts';
 import type { TransportLog } from '../transport-log.ts';
 import type { InboxOptions } from './inbox.ts';
@@ -34,4 +34,16 @@ export function helloOf({ limits, timing }: TcpAssociationOptions, repeatsHandsh
   const [{ maxMessageBytes }, { heartbeatTimeoutMs }] = [limits, timing];
   const hello = { type: 'hello', maxMessageBytes, heartbeatTimeoutMs, readsWhilePaused: true } as const;
   return encodeControlFrame(repeatsHandshake ? { ...hello, repeatsHandshake } : hello);
+}
+
+/** The times for heartbeats, from this side's options and the peer's hello. */
+export function heartbeatTimesOf(
+  { timing }: TcpAssociationOptions,
+  hello: HelloFrame,
+): Record<'intervalMs' | 'timeoutMs' | 'peerTimeoutMs', number> {
+  return {
+    intervalMs: timing.heartbeatIntervalMs,
+    timeoutMs: timing.heartbeatTimeoutMs,
+    peerTimeoutMs: hello.heartbeatTimeoutMs,
+  };
 }

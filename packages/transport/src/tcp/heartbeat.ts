@@ -22,7 +22,7 @@ export interface HeartbeatOptions {
   /** Whether the peer's heartbeats may replace those of this side at present. At most one side may ever say so. Default false. */
   maySkip?(): boolean;
   sendHeartbeat(token: number): void;
-  onSilence(): void;
+  onSilence(timeoutMs: number): void;
 }
 
 /**
@@ -129,13 +129,13 @@ export class Heartbeat {
 
   #timeOut(options: HeartbeatOptions): void {
     if (this.#graceMs === undefined) {
-      options.onSilence();
+      options.onSilence(options.timeoutMs);
       return;
     }
     this.#graceTimer ??= setTimeout(() => {
       this.#graceTimer = undefined;
       const isStillSilent = this.#silentIntervals > 1 && options.isReading();
-      if (isStillSilent) options.onSilence();
+      if (isStillSilent) options.onSilence(options.timeoutMs);
     }, this.#graceMs);
     this.#send(options);
   }

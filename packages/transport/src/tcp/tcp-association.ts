@@ -5,7 +5,7 @@ import type { Association, AssociationHandler, DownReason, Message } from '@rser
 import { encodeControlFrame, FrameDecoder, printable } from '@rserpool/wire';
 import type { DataFrame, DecodedFrame, HelloFrame, MalformedFrame, MessageTransport } from '@rserpool/wire';
 import { queueMicrotask } from '../real-time.ts';
-import { helloOf, type TcpAssociationOptions } from './association-options.ts';
+import { heartbeatTimesOf, helloOf, type TcpAssociationOptions } from './association-options.ts';
 import { Heartbeat, maxControlFrameBytes } from './heartbeat.ts';
 import { Inbox } from './inbox.ts';
 import { PhaseTimeout } from './phase-timeout.ts';
@@ -336,11 +336,8 @@ export class TcpAssociation implements Association {
   }
 
   #startHeartbeat(hello: HelloFrame): void {
-    const { heartbeatIntervalMs, heartbeatTimeoutMs } = this.#options.timing;
     this.#heartbeat.start({
-      intervalMs: heartbeatIntervalMs,
-      timeoutMs: heartbeatTimeoutMs,
-      peerTimeoutMs: hello.heartbeatTimeoutMs,
+      ...heartbeatTimesOf(this.#options, hello),
       // A side that waits for an acknowledgement which it cannot read must not wait for ever.
       isReading: () => !this.#waitsForTurn && (!this.#isFull || this.#owesWritable),
       // A full side cannot answer the peer's heartbeats, and only an answer from the peer shows that its stall is over.
@@ -349,7 +346,7 @@ export class TcpAssociation implements Association {
         this.#sender.heartbeat(token);
         if (this.#isFull) this.#readOn(); // other associations may have given back some of the budget
       },
-      onSilence: () => this.fail('lost', `nothing received for ${heartbeatTimeoutMs} ms`),
+      onSilence: (timeoutMs) => this.fail('lost', `nothing received for ${timeoutMs} ms`),
     });
   }
 
