@@ -39,14 +39,25 @@ test.each([
   },
 );
 
-test('a dispatcher that pauses during a split is not replaced by an outdated copy', async () => {
-  const world = await worldAfter('dropped');
-  world.network.suspend(addresses[0]);
-  await world.runFor(350);
-  world.network.resume(addresses[0]);
-  await world.runFor(2_000);
-  expect(world.serving.map(({ index }) => index)).toEqual([0]);
-});
+test.each([
+  ['dropped', 350, 0],
+  ['dropped', 1_500, 0],
+  ['dropped', 6_000, 0],
+  ['firewalled', 1_500, 0],
+  ['dropped', 10_000, 1],
+  ['up', 1_500, 1],
+] as const)(
+  'if the link is %s, and the active dispatcher pauses for %i ms, number %i serves',
+  async (between, pauseMs, winner) => {
+    const world = await worldAfter(between);
+    world.network.suspend(addresses[0]);
+    await world.runFor(pauseMs);
+    world.network.resume(addresses[0]);
+    await world.runFor(2_000);
+    expect(world.serving.map(({ index }) => index)).toEqual([winner]);
+    expect(await world.hasAudio()).toBe(true);
+  },
+);
 
 test('a server that stalls during a split changes no role', async () => {
   const world = await worldAfter('dropped');

@@ -3,12 +3,13 @@ import type { SipServer } from '../sessions/call.ts';
 import { retransmissionMs } from '../sessions/call-table.ts';
 import type { CallTable } from '../sessions/call-table.ts';
 import type { AddressState } from '../sessions/protocol.ts';
-import { AddressClaim } from './address-claim.ts';
+import { AddressClaim, contestMs } from './address-claim.ts';
 import type { Separation } from './address-claim.ts';
 import { replicationVersion } from './partner-messages.ts';
 import type { PartnerMessage, Role } from './partner-messages.ts';
 import { Replication } from './replication.ts';
 import type { ProbeResult, SharedAddress } from './shared-address.ts';
+import { defaultTakeoverMs, type Times, timesFor } from './takeover-times.ts';
 
 export interface PartnershipOptions {
   /** Different for each. Of two that start together, the lower one becomes active. */
@@ -37,11 +38,7 @@ export interface PartnerStatus {
   readonly version?: number | undefined;
 }
 
-type Times = Readonly<Record<'takeoverMs' | 'cutOffMs' | 'startMs', number>>;
-
 const aliveIntervalMs = 50;
-/** Releases before 0.4 have no other time. */
-const defaultTakeoverMs = 300;
 /** If a server answers this long after the partner's last word, only the partner is silent. */
 const provenMs = 100;
 /** A dispatcher that was stopped first reads for this long what has arrived meanwhile, before it takes over. */
@@ -60,11 +57,6 @@ const defenceEpochs = 3;
 const beatsPerCount = 100;
 const beatsPerBeacon = 2;
 const noAnswer = 'the other dispatcher does not answer';
-
-/** After `cutOffMs` without a word from anybody, a dispatcher is cut off itself. It waits `startMs` for another one at the start. */
-export function timesFor(takeoverMs = defaultTakeoverMs): Times {
-  return { takeoverMs, cutOffMs: takeoverMs + 200, startMs: 2 * takeoverMs + 400 };
-}
 
 /**
  * Two dispatchers: one serves, the other has a copy of its calls and takes over when it dies or hangs.
@@ -492,8 +484,15 @@ export class Partnership {
     // One that has started meanwhile, or just before, serves too by now. To stand by drops the messages that have waited.
     const { takeoverMs, startMs } = this.#times;
     const patienceMs = this.#hasPartner ? takeoverMs : startMs - takeoverMs;
-    if (this.#role === 'active' && nowMs - this.#spokeAtMs >= patienceMs)
+    if (this.#role === 'active' && nowMs - this.#spokeAtMs >= patienceMs && !this.#reclaimsAfter(sleptMs))
       this.#follow(`this process was stopped for ${Math.round(sleptMs)} ms`);
+  }
+
+  /** If the pair was split before a pause, the partner lacks calls. It yields again, unless it has had time to establish itself. */
+  #reclaimsAfter(sleptMs: number): boolean {
+    const wasSeparated = this.#spokeAtMs - this.#toldAtMs >= this.#times.cutOffMs;
+    const mayPartnerLive = this.#hasPartner || this.#fate !== 'dead';
+    return wasSeparated && mayPartnerLive && this.#claim?.isEstablished === true && sleptMs < contestMs;
   }
 
   /** One that is cut off begins anew when it hears somebody again: the other one serves by now, or has served all the time. */

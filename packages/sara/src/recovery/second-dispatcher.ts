@@ -3,8 +3,9 @@ import type { Log, NetworkOptions } from '@rserpool/pool';
 import { ProblemLog } from '../problem-log.ts';
 import type { CallTable } from '../sessions/call-table.ts';
 import { PartnerLink } from './partner-link.ts';
-import { Partnership, timesFor } from './partnership.ts';
+import { Partnership } from './partnership.ts';
 import type { PartnershipEvents, PartnershipOptions } from './partnership.ts';
+import { timesFor } from './takeover-times.ts';
 
 /** A partner that is absent at two checks in a row is logged. */
 const reportIntervalMs = 1_000;
