@@ -34,8 +34,6 @@ Exit code 1: a process has grown or failed; 2: wrong options.
 const warmUpShare = 0.3;
 /** Longer than a role remembers a peer on purpose. SIP's 32 s for retransmissions are the longest. */
 const forgetMs = 35_000;
-/** For the connections of the last wave to close. */
-const closeMs = 15_000;
 
 const values = readOptions(help, {
   scene: { type: 'string', multiple: true, default: Object.keys(scenes) },
@@ -116,7 +114,7 @@ async function play(sceneName: string, scene: Scene): Promise<void> {
     while (waves < lastWave - 1) await passWave();
     await sleep(forgetMs);
     await passWave(); // some expired records are dropped only when a new one is made
-    await sleep(closeMs);
+    await sleep(forgetMs);
     const usages = new Map<string, Usage>();
     for (const [name, child] of processes)
       usages.set(name, await measure(child, `${sceneName}-${name}-${waves}`));

@@ -6,7 +6,7 @@ import { createServer } from 'node:http';
 import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { AnsweringServer, readStatus } from '@rserpool/sara';
+import { readStatus } from '@rserpool/sara';
 import { CliProcess, endAll } from '@rserpool/testkit/cli-process';
 import { freePorts } from '@rserpool/testkit';
 import { until } from '@rserpool/testkit/until';
@@ -87,12 +87,18 @@ test('the proxy, watch, Prometheus and DNS', async () => {
 test('SARA', async () => {
   const called = new Set<string>();
   await fillPool(async (name) => {
-    const server = await AnsweringServer.start({ host: '::1', port: 0 }, name, () => called.add(name));
-    onTestFinished(() => server.close());
-    return { protocol: 'udp', addresses, port: server.address.port };
+    // This process gets 2,500 probes a second, so its servers parse nothing.
+    const server = createSocket('udp6').on('message', (data, { address, port }) => {
+      if (data.toString('latin1', 0, 6) === 'INVITE') called.add(name);
+      else server.send('SIP/2.0 200 OK\r\n\r\n', port, address);
+    });
+    await once(server.bind(0, '::1'), 'listening');
+    onTestFinished(() => void server.close());
+    return { protocol: 'udp', addresses, port: server.address().port };
   });
   const [sipPort = 0, httpPort = 0] = await freePorts(2);
   const flags = ['--address', `[::1]:${sipPort}`, '--http', `127.0.0.1:${httpPort}`];
+  flags.push('--suspect-after', '25s', '--retry-after', '30s'); // each call must stay at its first server
   const dispatcher = new CliProcess(['sara', 'dispatcher', '--pool', pool, '--admission', 'calls', ...flags]);
   await until(async () => {
     const status = await readStatus({ host: '127.0.0.1', port: httpPort });
@@ -102,7 +108,7 @@ test('SARA', async () => {
   await once(phone.bind(0, '::1'), 'listening');
   onTestFinished(() => void phone.close());
   const own = `[::1]:${phone.address().port}`;
-  // A server that misses its probes on a busy machine also misses its turn.
+  // A busy machine can drop datagrams.
   for (let call = 0; call < 4 * size && called.size < size; call++) {
     const lines = [
       `INVITE sip:service@[::1]:${sipPort} SIP/2.0`,
