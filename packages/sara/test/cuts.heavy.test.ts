@@ -59,6 +59,39 @@ test.each([
   },
 );
 
+test('a dispatcher without media also takes the address back after a pause', async () => {
+  const world = await worldAfter('up');
+  world.isTalking = false;
+  world.cutBetween('dropped');
+  await world.runFor(20_000);
+  world.network.suspend(addresses[0]);
+  await world.runFor(1_500);
+  world.network.resume(addresses[0]);
+  await world.runFor(2_000);
+  expect(world.serving.map(({ index }) => index)).toEqual([0]);
+  expect(world.arp).toEqual({ phones: 0, server: 0 });
+});
+
+test('the standby takes over when neither media nor its probes reach the other any longer', async () => {
+  const world = await worldAfter('dropped');
+  world.cutBetween('firewalled');
+  world.links = [{ phones: 'silent', server: 'up' }, world.links[1]];
+  await world.runFor(9_000);
+  expect(world.arp).toEqual({ phones: 1, server: 1 });
+});
+
+test('a standby whose carrier returns first replaces nobody while the switch forwards nothing', async () => {
+  const world = await worldAfter('up');
+  for (const state of ['no carrier', 'silent'] as const) {
+    world.links = [
+      { phones: 'no carrier', server: 'no carrier' },
+      { phones: state, server: state },
+    ];
+    await world.runFor(3_000);
+    expect(world.serving.map(({ index }) => index)).toEqual([0]);
+  }
+});
+
 test('a server that stalls during a split changes no role', async () => {
   const world = await worldAfter('dropped');
   for (const server of ['silent', 'up'] as const) {

@@ -28,6 +28,8 @@ export interface ClientMedia {
 export interface Separation {
   /** Of the partner's last message; -Infinity if there was none. */
   readonly sinceMs: number;
+  /** Of the partner's last probe. */
+  readonly probedAtMs: number;
   /** False if its host refuses connections, or if it has never been heard. */
   readonly mayPartnerLive: boolean;
   /** False if servers have answered before, and none does now. */
@@ -45,7 +47,7 @@ export interface Separation {
 export class AddressClaim {
   /** As of the last update. */
   state: AddressState = 'own';
-  /** It has got its clients' traffic since the dispatchers lost each other. That also holds between calls. */
+  /** Packets for the address have come here since the dispatchers lost each other. */
   isEstablished = false;
   readonly #host: Host;
   readonly #media: ClientMedia | undefined;
@@ -81,7 +83,7 @@ export class AddressClaim {
     if (this.#isDiverted) this.#announceEvery(reclaimIntervalMs);
   }
 
-  /** The partner is back. It may have held the address meanwhile. */
+  /** The partner is back, or this process wakes. The partner may have held the address meanwhile. */
   onReunion(): void {
     this.#reunitedAtMs = this.#host.nowMs();
   }
@@ -99,9 +101,7 @@ export class AddressClaim {
     this.#packets = packets;
     this.state = separation === undefined ? 'own' : this.#stateDuring(separation);
     const defends = separation?.hearsServers === true && this.#carriesCalls(separation);
-    if (separation === undefined || this.#isDiverted) this.isEstablished = false;
-    else if (defends && (this.#media === undefined || this.#run.lastMs >= separation.sinceMs + provenMs))
-      this.isEstablished = true;
+    this.isEstablished = separation !== undefined && this.#isEstablishedDuring(separation, defends);
     if (defends || nowMs - this.#reunitedAtMs < reunionMs) this.#announceEvery(announceIntervalMs);
     else if (separation === undefined) this.#announceEvery(refreshIntervalMs);
     return defends;
@@ -123,6 +123,14 @@ export class AddressClaim {
     if (!hearsServers) return stillHearsClients ? 'unconfirmed' : 'displaced';
     const isConfirmed = this.#returnedAtMs > -Infinity || this.#hearsClients;
     return isConfirmed || this.#media === undefined ? 'own' : 'unconfirmed';
+  }
+
+  #isEstablishedDuring({ sinceMs, probedAtMs }: Separation, defends: boolean): boolean {
+    if (this.#isDiverted) return false;
+    if (defends && (this.#media === undefined || this.#run.lastMs >= sinceMs + provenMs)) return true;
+    // Probes show that packets for the address come here. If none gets through, nothing can show that between calls.
+    const hasBeenProbed = probedAtMs > Math.max(sinceMs, this.#beganAtMs);
+    return hasBeenProbed ? this.#host.nowMs() - probedAtMs < contestMs : this.isEstablished;
   }
 
   #carriesCalls({ sinceMs }: Separation): boolean {

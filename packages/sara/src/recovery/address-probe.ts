@@ -7,7 +7,7 @@ import { addressText, isPort } from '../sessions/address.ts';
 import type { Address } from '../sessions/address.ts';
 import { ownTag } from '../sessions/sip/own-messages.ts';
 import { headerOf, parseMessage, writeMessage } from '../sessions/text-message.ts';
-import type { ProbeResult } from './shared-address.ts';
+import type { ProbeResult } from './partnership-events.ts';
 
 const firstLine = 'OPTIONS sip:partner.sara.invalid SIP/2.0';
 const firstBytes = Buffer.from(firstLine);

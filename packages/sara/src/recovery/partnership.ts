@@ -8,7 +8,7 @@ import type { Separation } from './address-claim.ts';
 import { replicationVersion } from './partner-messages.ts';
 import type { PartnerMessage, Role } from './partner-messages.ts';
 import { Replication } from './replication.ts';
-import type { ProbeResult, SharedAddress } from './shared-address.ts';
+import type { PartnershipEvents, ProbeResult } from './partnership-events.ts';
 import { defaultTakeoverMs, type Times, timesFor } from './takeover-times.ts';
 
 export interface PartnershipOptions {
@@ -16,19 +16,6 @@ export interface PartnershipOptions {
   readonly id: number;
   /** Take over after this long without a word from the active dispatcher. Both use the shorter of their times. Default 300. */
   readonly takeoverMs?: number | undefined;
-}
-
-export interface PartnershipEvents {
-  /** This dispatcher has to serve from now on. */
-  onActive(reason: string): void;
-  /** Another one serves. This one has to stop at once. @param isHandover this one has told it to, a moment ago */
-  onStandby(reason: string, isHandover?: boolean): void;
-  /** The partner has said which servers the pool has. */
-  onServers?(pool: readonly SipServer[]): void;
-  /** Sends a message if there is a connection, which may be a new one since `onConnected`. */
-  send(message: PartnerMessage): void;
-  /** Without this, only the connection says whether the partner serves. */
-  readonly address?: SharedAddress;
 }
 
 /** What one dispatcher knows of the other. */
@@ -174,9 +161,11 @@ export class Partnership {
     return this.partner.state === 'absent' && this.#host.nowMs() - this.#probedAtMs < this.#times.cutOffMs;
   }
 
-  /** Whether the partner may take over if this one yields. */
+  /** Whether the partner may take over if this one yields. A standby that reaches no server would not help. */
   get mayBeReplaced(): boolean {
-    return this.#hasPartner && this.partner.state !== 'starting';
+    const { state } = this.partner;
+    if (state === 'standby') return this.#reachedByPartner.length > 0 || this.#answeredAtMs === undefined;
+    return this.#hasPartner && state !== 'starting';
   }
 
   /** Set while this one serves, and the partner may do so too. It begins early enough for a beacon to prevent that. */
@@ -185,6 +174,7 @@ export class Partnership {
     if (this.#role !== 'active' || silenceMs < this.#times.takeoverMs - probeAfterMs) return undefined;
     return {
       sinceMs: this.#toldAtMs,
+      probedAtMs: this.#probedAtMs,
       mayPartnerLive: this.#fate !== 'dead',
       hearsServers: this.#host.nowMs() - (this.#answeredAtMs ?? Infinity) < this.#times.cutOffMs,
     };
@@ -484,8 +474,9 @@ export class Partnership {
     // One that has started meanwhile, or just before, serves too by now. To stand by drops the messages that have waited.
     const { takeoverMs, startMs } = this.#times;
     const patienceMs = this.#hasPartner ? takeoverMs : startMs - takeoverMs;
-    if (this.#role === 'active' && nowMs - this.#spokeAtMs >= patienceMs && !this.#reclaimsAfter(sleptMs))
-      this.#follow(`this process was stopped for ${Math.round(sleptMs)} ms`);
+    if (this.#role !== 'active' || nowMs - this.#spokeAtMs < patienceMs) return;
+    if (this.#reclaimsAfter(sleptMs)) this.#claim?.onReunion();
+    else this.#follow(`this process was stopped for ${Math.round(sleptMs)} ms`);
   }
 
   /** If the pair was split before a pause, the partner lacks calls. It yields again, unless it has had time to establish itself. */

@@ -4,10 +4,11 @@ import { ProblemLog } from '../problem-log.ts';
 import type { CallTable } from '../sessions/call-table.ts';
 import { PartnerLink } from './partner-link.ts';
 import { Partnership } from './partnership.ts';
-import type { PartnershipEvents, PartnershipOptions } from './partnership.ts';
+import type { PartnershipOptions } from './partnership.ts';
+import type { PartnershipEvents } from './partnership-events.ts';
 import { timesFor } from './takeover-times.ts';
 
-/** A partner that is absent at two checks in a row is logged. */
+/** A problem is logged when two checks in a row find it, since a partner that starts looks split for a moment. */
 const reportIntervalMs = 1_000;
 
 /** How the two dispatchers find and trust each other. */
@@ -52,12 +53,12 @@ export async function joinPartner(
     throw error;
   });
   const problems = new ProblemLog(log ?? silent, 'reach the other dispatcher');
-  let wasAbsent = false;
+  let lastState: string | undefined;
   const timer = setInterval(() => {
-    const isAbsent = partnership.partner.state === 'absent';
-    if (!isAbsent) problems.onSuccess();
-    else if (wasAbsent) problems.onFailure(`${options.address}: ${link.failure}.${splitText(partnership)}`);
-    wasAbsent = isAbsent;
+    const state = partnership.partner.state === 'absent' ? splitText(partnership) : undefined;
+    if (state === undefined) problems.onSuccess();
+    else if (state === lastState) problems.onFailure(`${options.address}: ${link.failure}.${state}`);
+    lastState = state;
   }, reportIntervalMs);
   return () => {
     clearInterval(timer);
