@@ -6,8 +6,8 @@ export const saraMutations: readonly Mutation[] = [
     name: 'serves-after-a-sleep',
     broken: 'a dispatcher that was stopped serves on when it wakes, although the other one has taken over',
     file: 'recovery/partnership.ts',
-    from: "this.#role === 'active' && nowMs - this.#spokeAtMs >= patienceMs",
-    to: 'patienceMs < 0',
+    from: "this.#role !== 'active' || nowMs - this.#spokeAtMs < patienceMs",
+    to: 'patienceMs > 0',
   },
   {
     name: 'calls-not-listed',
