@@ -49,6 +49,10 @@ const none: ReadonlySet<number> = new Set();
 export class PoolLookups {
   readonly #parts: Parts;
   readonly #pacer: LookupPacer;
+  /** Silent elements count as working until they time out. Meanwhile, every waiting session keeps asking for backups. */
+  readonly #backupPacer: LookupPacer;
+  /** Pools with an unanswered lookup for a backup. */
+  readonly #askedForBackup = new Set<PoolHandle>();
   /** Since when requests have been unanswered or no registrar was there; undefined if the last request was answered. */
   #silentSinceMs: number | undefined;
   #isStopped = false;
@@ -56,10 +60,12 @@ export class PoolLookups {
   constructor(parts: Parts) {
     this.#parts = parts;
     this.#pacer = new LookupPacer(parts.host, parts.settings.maxCachedPools);
+    this.#backupPacer = new LookupPacer(parts.host, parts.settings.maxCachedPools);
   }
 
   /** The view has taken a list of the home registrar. */
   onHomeAnswered(poolHandle: PoolHandle): void {
+    if (this.#askedForBackup.delete(poolHandle)) this.#backupPacer.onAnswer(poolHandle, false);
     this.#pacer.onAnswer(poolHandle, this.#parts.views.get(poolHandle)?.hasWorkingElement(none) === true);
   }
 
@@ -75,6 +81,7 @@ export class PoolLookups {
   stop(): void {
     this.#isStopped = true;
     this.#pacer.stop();
+    this.#backupPacer.stop();
   }
 
   select(poolHandle: PoolHandle, onResult: (selection: Selection) => void, options: SelectOptions): Timer {
@@ -92,8 +99,9 @@ export class PoolLookups {
         this.#selectLastResort(poolHandle, 'no-element', onEnd, options);
         return nothingToCancel;
       }
-      if (this.#pacer.isTooEarly(poolHandle, options.timeLimitMs ?? 0))
-        return this.#selectPaced(poolHandle, onEnd, options);
+      const pacers = options.isBackup === true ? [this.#pacer, this.#backupPacer] : [this.#pacer];
+      const pacer = pacers.find((each) => each.isTooEarly(poolHandle, options.timeLimitMs ?? 0));
+      if (pacer !== undefined) return this.#selectPaced(pacer, poolHandle, onEnd, options);
       return this.#askOrUseCache(
         (onAnswer) => this.#selectAtHome(poolHandle, onAnswer, options),
         () => this.#pickAny(poolHandle, exclude),
@@ -139,6 +147,7 @@ export class PoolLookups {
 
   /** The home registrar has only just answered. A caller waits for the next lookup only if that answer leaves it nothing to try. */
   #selectPaced(
+    pacer: LookupPacer,
     poolHandle: PoolHandle,
     onResult: (selection: Selection) => void,
     options: SelectOptions,
@@ -148,7 +157,7 @@ export class PoolLookups {
       onResult(known);
       return nothingToCancel;
     }
-    let waiting = this.#pacer.hold(poolHandle, () => {
+    let waiting = pacer.hold(poolHandle, () => {
       waiting = this.select(poolHandle, onResult, { ...options, timeLimitMs: 0 });
     });
     return { cancel: () => waiting.cancel() };
@@ -173,6 +182,7 @@ export class PoolLookups {
         else onResult({ ok: false, reason: resolution.ok ? 'no-element' : selectionFailure(resolution) });
       });
     };
+    if (isBackup === true) this.#askedForBackup.add(poolHandle);
     ask(isBackup === true ? Infinity : settings.items);
     return { cancel: () => waiting.cancel() };
   }
