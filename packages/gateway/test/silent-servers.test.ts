@@ -54,3 +54,13 @@ test.each(['left', 'worked'])('one silent server is tested alone, until it has %
   clock.runFor(60_000);
   expect(tested).toEqual([1, 1]);
 });
+
+test('a server that works stays in use, although a client reports its earlier timeout late', () => {
+  const { balancer, timeOut, selected } = silentZone();
+  timeOut(server(40));
+  balancer.reached(server(40));
+  balancer.clientFailed([server(40)]);
+  balancer.reached(server(40));
+  clock.runFor(60_000);
+  expect(selected()).toContain(40);
+});

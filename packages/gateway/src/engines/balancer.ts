@@ -238,7 +238,8 @@ export class Balancer {
 
   /** Follows {@link failed} if the attempt to connect got no answer. The server stays the last choice until it answers a test, or works. */
   timedOut(server: Server): void {
-    if (this.#silent === undefined || !this.#usages.has(server.address)) return;
+    const hasWorkedSince = (this.#usages.get(server.address)?.avoidances ?? 0) === 0;
+    if (this.#silent === undefined || hasWorkedSince) return;
     this.#picker.avoid(server.address, Infinity);
     this.#silent.add(server);
   }
