@@ -90,7 +90,7 @@ const tables: readonly MessageTable[] = [
   {
     name: 'Handle Resolution',
     type: 0x05,
-    definedFlags: 0xe1,
+    definedFlags: 0xf1,
     flags: 0x81,
     parts: [handlePart, optional('Handle Resolution Option', items)],
     expected: { type: 'handle-resolution', subscribe: true, wantsRegistrars: true, poolHandle, items: 2 },
@@ -106,7 +106,7 @@ const tables: readonly MessageTable[] = [
   {
     name: 'Handle Resolution Response',
     type: 0x06,
-    definedFlags: 0x01,
+    definedFlags: 0xc1,
     flags: 0x01,
     parts: [
       handlePart,
