@@ -130,7 +130,7 @@ class RequestSession implements SessionHandler, PoolLink {
       {
         host: user.host,
         poolHandle: calculationPool,
-        selector: this.#forgetful ?? user.engine,
+        selector: this.#forgetful ?? withoutCauses(user.engine),
         connectElement: (remote, handler) => {
           [this.#elementAddress] = remote.addresses;
           return sessions.connect(user.machine, remote, handler);
@@ -256,4 +256,14 @@ class ForgetfulSelector implements ElementSelector {
       onResult({ ok: true, element: { ...selection.element, elementId: ++this.#alias } });
     });
   }
+}
+
+/** The simulated network cannot say why an element has failed: fast mode ends a connection where exact mode misses a keep-alive. */
+function withoutCauses(engine: PoolUserEngine): ElementSelector {
+  return {
+    select: (...selection) => engine.select(...selection),
+    prepare: (pool) => engine.prepare(pool),
+    noteConnection: (...connection) => engine.noteConnection(...connection),
+    reportFailure: (pool, elementId) => engine.reportFailure(pool, elementId),
+  };
 }
