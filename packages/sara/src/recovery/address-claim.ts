@@ -26,9 +26,9 @@ export interface ClientMedia {
 
 /** The time since the dispatchers have lost each other. */
 export interface Separation {
-  /** Of the partner's last message; -Infinity if there was none. */
+  /** When the partner's last message came; -Infinity if there was none. */
   readonly sinceMs: number;
-  /** Of the partner's last probe. */
+  /** When the partner's last probe came. */
   readonly probedAtMs: number;
   /** False if its host refuses connections, or if it has never been heard. */
   readonly mayPartnerLive: boolean;

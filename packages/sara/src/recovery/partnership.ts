@@ -180,7 +180,7 @@ export class Partnership {
     };
   }
 
-  /** If so, it lets a partner that still reaches them take over. */
+  /** Whether all servers have fallen silent. A partner that still reaches them should then take over. */
   get #missesServers(): boolean {
     return this.#host.nowMs() - (this.#answeredAtMs ?? Infinity) >= this.#times.takeoverMs;
   }
