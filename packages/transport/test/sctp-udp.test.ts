@@ -142,7 +142,8 @@ describe('the end', () => {
   it.skipIf(lacksIcmp)(
     "when a peer restarts, its old association is 'lost', and a new one is accepted",
     async () => {
-      const server = await listen(transportOf());
+      // The peer dies before it has answered a probe, so a refusal could be a NAT's, and only the timeout ends the association.
+      const server = await listen(transportOf({ timing: { ...timing, heartbeatTimeoutMs: 1_000 } }));
       // If another test got this port after the restart, it would hide that the old peer is gone.
       const [udpPort = 0] = await freePorts(1);
       const link = new UdpLink({ addresses: ['127.0.0.1'], udpPort });
