@@ -44,10 +44,12 @@ const socketTests: Selection = {
     // They choose their transports themselves, or expect the default's addresses.
     'packages/pool/test/{address,advertise,announce,bad-input,http-server,message-programs}.*',
     'packages/pool/test/{rejection-reasons,send-queue-limit,several-transports,stream-range,transport-choice}.*',
-    'packages/rserpool/test/{calls-reused-buffers,each-transport,idle-connections,mistakes,probes,server-metrics}.*',
+    'packages/rserpool/test/mistakes.*',
+    'packages/rserpool/test/calls/{each-transport,idle-connections,reused-buffers}.*',
+    'packages/rserpool/test/calls/server/{metrics,probes}.*',
     'packages/{pool,rserpool}/test/system/**',
-    'packages/rserpool/test/{call-source,calls-types}.*', // they use none
-    'packages/{pool,rserpool}/test/*-versions.*', // release 6cb51ea1 reads no such variables
+    'packages/rserpool/test/compatibility/{call-source,types}.*', // they use none
+    'packages/{pool,rserpool}/test/**/*-versions.*', // release 6cb51ea1 reads no such variables
   ],
 };
 

@@ -1,0 +1,21 @@
+import { realProcess } from '@rserpool/transport';
+import { expect, test, vi } from 'vitest';
+import { newDiscardError } from '../../../../src/calls/server/steps/discarded-rejections.ts';
+
+test("a discarded run's error is absorbed as a rejection, and reaches the process as an uncaught exception", () => {
+  const emitter = realProcess as { emit: (event: string, ...args: unknown[]) => boolean };
+  const { emit } = emitter;
+  const reached = vi.fn(() => false);
+  emitter.emit = reached;
+  try {
+    const error = newDiscardError();
+    const handled = [
+      emitter.emit('unhandledRejection', error, Promise.resolve()),
+      emitter.emit('uncaughtException', error, 'uncaughtException'),
+    ];
+    expect(handled).toEqual([true, false]);
+    expect(reached.mock.calls).toEqual([['uncaughtException', error, 'uncaughtException']]);
+  } finally {
+    emitter.emit = emit;
+  }
+});

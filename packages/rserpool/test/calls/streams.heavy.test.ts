@@ -1,0 +1,147 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { createReadStream } from 'node:fs';
+import { Readable } from 'node:stream';
+import { setImmediate as turn } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import type { Call, ServerHook } from '../../src/index.ts';
+import { all, failureOf, servedPool } from '../calls-world.ts';
+
+function chatOf(...answers: string[]) {
+  return class Chat {
+    history: string[] = [];
+    title = '';
+    async *ask(continues: boolean, call: Call): AsyncGenerator<string> {
+      const { history } = this;
+      const words = (answers[call.attempt - 1] ?? '').split(' ');
+      for (const word of words.slice(continues ? call.received : 0)) yield await turn(word);
+      history.push('asked');
+    }
+    say(text: string): string[] {
+      this.history.push(text);
+      return [this.title, ...this.history];
+    }
+    name(title: string): void {
+      this.title = title;
+    }
+  };
+}
+
+test.each([
+  ['the same items', 'a b c', false, ['a', 'b', 'c']],
+  ['other items', 'x b c', false, 'stream-diverged'],
+  ['fewer items', 'a', false, 'stream-diverged'],
+  ['what follows call.received', 'x y z', true, ['a', 'b', 'z']],
+])('a stream runs again and yields %s', async (_, second, continues, expected) => {
+  const { pool, replace } = await servedPool(chatOf('a b c', second));
+  const chat = pool.session();
+  const words = all(chat.ask(continues), (count) => count === 2 && replace('abort'));
+  const hasFailed = typeof expected === 'string';
+  expect(hasFailed ? (await failureOf(words))[0] : await words).toEqual(expected);
+  expect(await chat.say('end')).toEqual(hasFailed ? ['', 'end'] : ['', 'asked', 'end']);
+});
+
+test('a stream and a call may change different fields, but not the same', async () => {
+  const chat = (await servedPool(chatOf('a'))).pool.session();
+  await all(chat.ask(false), () => chat.name('title'));
+  expect(await failureOf(all(chat.ask(false), () => chat.say('said')))).toEqual(['state-conflict', false]);
+  expect(await chat.say('end')).toEqual(['title', 'asked', 'said', 'end']);
+});
+
+test('a server that drains lets a stream end, and serves the calls of its reader', async () => {
+  const { pool, addServer, replace } = await servedPool(chatOf('a b c', 'x y z'));
+  const chat = pool.session();
+  let drained;
+  const words = await all(chat.ask(false), async (count) => {
+    if (count === 1) drained = replace('drain');
+    await addServer();
+    await chat.name('title');
+  });
+  await Promise.resolve(drained);
+  expect(words).toEqual(['a', 'b', 'c']);
+});
+
+test('streams take no room from calls, and have a limit of their own', async () => {
+  const feed = {
+    ping: () => 'pong',
+    async *follow() {
+      yield 1;
+      await new Promise(() => undefined);
+    },
+  };
+  const { pool } = await servedPool(feed, { maxConcurrentCalls: 1, maxStreams: 3 });
+  for (let count = 0; count < 3; count++) await pool.follow()[Symbol.asyncIterator]().next();
+  expect(await failureOf(all(pool.follow()))).toEqual(['overloaded', false]);
+  expect(await pool.ping()).toBe('pong');
+});
+
+test('a stream runs inside its hooks, which can also change its items', async () => {
+  const user = new AsyncLocalStorage<string>();
+  const seen: unknown[] = [];
+  const around: ServerHook[] = [
+    (_, next) => user.run('anna', next).catch((error: unknown) => void seen.push(String(error))),
+    async function* (_, next) {
+      for await (const item of (await next()) as AsyncIterable<string>) yield item.toUpperCase();
+    },
+  ];
+  const names = {
+    async *list() {
+      yield await turn(user.getStore());
+      throw new Error('late');
+    },
+  };
+  expect(await all((await servedPool(names, { around })).pool.list())).toEqual(['ANNA']);
+  expect(seen).toEqual(['Error: late']);
+  user.disable();
+});
+
+test('a handler can return the stream of another service', async () => {
+  const numbers = Array.from({ length: 100 }, (_, index) => index);
+  const inner = (await servedPool({ list: () => Readable.from(numbers) })).pool;
+  const { pool } = await servedPool({
+    list: (_: undefined, parent: Call) => inner.list(undefined, { parent }),
+  });
+  expect(await all(pool.list())).toEqual(numbers);
+});
+
+class Files {
+  texts = new Map<string, string>();
+  async put({ name, data }: { name: string; data: AsyncIterable<Buffer> }): Promise<Map<string, string>> {
+    this.texts.set(name, '');
+    for await (const part of data)
+      this.texts.set(name, `${this.texts.get(name)}${part.toString('utf8', 0, 1)}`);
+    return this.texts;
+  }
+}
+
+test('an upload survives its server, and one whose source fails changes nothing', async () => {
+  const { pool, replace } = await servedPool(Files);
+  const files = pool.session();
+  const alphabet = 'abcdefghijklmnopqrstuvwxyz';
+  const letters = async function* (midway: () => Promise<void>): AsyncGenerator<Buffer> {
+    const reused = Buffer.alloc(1);
+    for (const letter of alphabet) {
+      if (letter === 'p') await midway();
+      yield reused.fill(letter);
+    }
+  };
+  for (const source of [
+    () => letters(() => Promise.reject(new Error('disk'))),
+    () => createReadStream('no such file'),
+  ])
+    expect(await failureOf(files.put({ name: 'broken', data: source() }))).toEqual(['aborted', false]);
+  expect(await files.put({ name: 'whole', data: letters(() => replace('abort')) })).toEqual(
+    new Map([['whole', alphabet]]),
+  );
+});
+
+test('an upload that is too large to be sent again fails with its server', async () => {
+  const { pool, replace } = await servedPool(Files);
+  const data = async function* (): AsyncGenerator<Buffer> {
+    for (let count = 0; count < 17; count++) yield Buffer.alloc(1_000_000);
+    await replace('abort');
+  };
+  expect(await failureOf(pool.session().put({ name: 'large', data: data() }))).toEqual([
+    'upload-lost',
+    undefined,
+  ]);
+});

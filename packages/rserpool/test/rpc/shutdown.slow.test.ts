@@ -1,0 +1,27 @@
+import { expect, test } from 'vitest';
+import { startRegistrar } from '../../../pool/test/world.ts';
+import { connect } from '../../src/rpc/index.ts';
+import { TestProcess } from '../process.ts';
+
+const cleanedUp = 7;
+
+test.each([
+  ['none', {}, 'SIGTERM'],
+  ['cleans up', {}, cleanedUp],
+  ['counts listeners, and cleans up', {}, cleanedUp],
+  ['sends the signal again', {}, 'SIGTERM'],
+  ['none', { exitAfterDrain: true }, 'SIGTERM'],
+  ['waits for the others', { exitAfterDrain: true }, 143],
+  ['cleans up after the drain', { exitAfterDrain: false }, cleanedUp],
+  ['cleans up after the drain', { exitAfterDrain: true, secondServer: { exitAfterDrain: false } }, cleanedUp],
+])(
+  'after SIGTERM the call ends, and with a listener that %s and %o the process ends with %s',
+  async (neighbour, options, end) => {
+    const registrars = [(await startRegistrar({ timers: {} })).asapAddress];
+    const server = new TestProcess('rpc-shutdown', { registrars, neighbour, ...options });
+    await server.report();
+    await using bank = connect<{ pay(): string }>('Bank', { registrars });
+    expect(await bank.pay()).toBe('paid');
+    expect(await server.ended).toBe(end);
+  },
+);
