@@ -59,6 +59,7 @@ const comparisons: Record<string, Part> = {
       ...loadsOf('tiny', 20, 1),
       ...loadsOf('list 2 kB', 20, 1),
       ...loadsOf('list 100 kB', 4, 1),
+      ...loadsOf('rows with dates 100 kB', 1),
       ...loadsOf('text 500 kB', 1),
       ...loadsOf('cart of 50', 20, 1),
     ],

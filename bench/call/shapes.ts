@@ -12,10 +12,22 @@ export const products = (count: number): { cents: number }[] =>
     stock: { shop: id % 7, depot: id % 91 },
   }));
 
+/** As a database driver returns them. */
+const customerRows = (count: number): object[] =>
+  Array.from({ length: count }, (_, id) => ({
+    id,
+    name: `Customer ${id}`,
+    isActive: id % 2 === 0,
+    note: null,
+    createdAt: new Date(1.7e12 + id * 100_000_007),
+    updatedAt: new Date(1.8e12 + id * 1_000_003),
+  }));
+
 const answers = {
   tiny: 1,
   'list 2 kB': products(20),
   'list 100 kB': products(900),
+  'rows with dates 100 kB': customerRows(750),
   'text 500 kB': 'lorem ipsum '.repeat(42_000),
 };
 

@@ -1,5 +1,6 @@
 // A value travels as JSON. Notes beside it say what JSON has lost, so plain data has no notes and peers that know none can read it.
 import { TransportError } from '@rserpool/core';
+import { dateJson } from './date-json.ts';
 import { lazyTextOf } from './lazy-fields.ts';
 import { copyRecord, isBuffer, jsonCopy, tagOf, toBase64 } from './value-notes.ts';
 import type { Note, NoteType, Path } from './value-notes.ts';
@@ -125,7 +126,7 @@ export class ValueWriter {
       throw this.#refusal(place, `an instance of ${classOf(value)}`, remedyFor(value, tag) ?? general);
     }
     this.#checkBuiltIn(value, place, tag);
-    if (tag === 'Date') return this.#note('date', place, (value as { toJSON(): unknown }).toJSON());
+    if (tag === 'Date') return this.#note('date', place, dateJson(value as Date));
     const members = this.#visitArray([...(value as Iterable<unknown>)], place);
     return this.#note(tag === 'Map' ? 'map' : 'set', place, members);
   }
@@ -292,7 +293,7 @@ function needsToJson(value: object): boolean {
 function isBuiltIn(value: object, name: string): boolean {
   const { constructor } = value;
   const isUsual = name === 'Array' && constructor === Array;
-  return isUsual || classOf(value) === name || constructor === globalThis.Date;
+  return isUsual || constructor === globalThis.Date || classOf(value) === name;
 }
 
 /** An instance of a class that has only fields, such as a row of a database, loses nothing but its class. */
