@@ -1,5 +1,6 @@
 import type { FailoverReason, Ranking, SelectedElement, SessionElement, Timer } from '@rserpool/core';
 import type { CallClientOptions } from './client-options.ts';
+import { KeyAgreement } from './key-agreement.ts';
 import { ServerLink } from './server-link.ts';
 import type { LinkOwner, SoleSession } from './server-link.ts';
 
@@ -26,6 +27,7 @@ export interface LinksObserver {
 export class ServerLinks {
   readonly #options: CallClientOptions;
   readonly #observer: LinksObserver;
+  readonly #keyAgreement: KeyAgreement;
   /** With the number of a call it makes the call's key. */
   readonly #clientName: string;
   /** All that are not down. */
@@ -47,6 +49,7 @@ export class ServerLinks {
       const { elementId } = link.element;
       if (this.ranking?.avoided.has(elementId) === true) this.ranking.avoid(elementId, 0);
       this.#noteConnection(link);
+      this.#keyAgreement.check(link, this.#usable.values());
       this.#observer.onReady(link);
     },
     onLeft: (link, reason) => this.#onLeft(link, reason),
@@ -66,6 +69,7 @@ export class ServerLinks {
   constructor(options: CallClientOptions, observer: LinksObserver) {
     this.#options = options;
     this.#observer = observer;
+    this.#keyAgreement = new KeyAgreement(options.host);
     this.#clientName = Array.from({ length: 4 }, () =>
       options.host.randomUint32().toString(16).padStart(8, '0'),
     ).join('');

@@ -53,6 +53,7 @@ export class CallServer implements ServedSessionHandler {
     if (request === 'incomplete') return;
     if (request === undefined) {
       this.#options.host.log('warn', 'not a call', {
+        text: "a client has sent a plain message, but this pool serves RPC. Use 'connect' from 'rserpool/rpc' instead of 'openSession'.",
         peer: this.#connection.remote,
         bytes: message.data.length,
       });

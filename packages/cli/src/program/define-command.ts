@@ -8,6 +8,7 @@ import { lossyStream } from '../output/lossy-stream.ts';
 import { type Output, streamOutput } from '../output/output.ts';
 import { addSettings, doubtfulTimes, givenSettings, settingValues } from '../settings/read-settings.ts';
 import { choice, type SettingTable, type SettingValues, withDefault } from '../settings/setting.ts';
+import { checkVariableNames, hasIgnoredRegistrarVariable, ignoredRegistrarText } from './variable-notices.ts';
 
 /** Everything that a command needs to run. */
 export interface CommandContext {
@@ -82,6 +83,7 @@ export function defineCommand<const Table extends SettingTable>(spec: CommandSpe
     command.addHelpText('after', helpText(spec));
     return command.action(async () => {
       const given = await givenSettings(command, everything);
+      checkVariableNames(command, everything, given);
       const interruption = new Interruption();
       const context = {
         output: streamOutput(
@@ -100,6 +102,8 @@ export function defineCommand<const Table extends SettingTable>(spec: CommandSpe
         finish(await spec.run(context, values, operands));
         await context.output.flushed(interruption.signal);
       } catch (error) {
+        if (hasIgnoredRegistrarVariable(error, spec.settings, operands))
+          context.log('warn', 'variable ignored', { text: ignoredRegistrarText(spec.name) });
         if (interruption.exitCode === undefined || !isAbort(error)) throw error;
         finish(interruption.exitCode);
       } finally {

@@ -3,6 +3,7 @@ import type { OrUndefined } from '../options/check-options.ts';
 import type { Log } from '../log.ts';
 import type { NetworkOptions } from '../network/network.ts';
 import { RSerPoolError } from '../rserpool-error.ts';
+import { warnAboutMisspeltVariables } from '../options/misspelt-variables.ts';
 import { readVariable, variableName } from '../options/variables.ts';
 import { serveHttp, textAnswer } from './http-server.ts';
 import type { HttpAddress, HttpAnswer, HttpRoute, HttpServer } from './http-server.ts';
@@ -46,6 +47,7 @@ export async function openProbes(
   log: Log,
   probed: () => Probed,
 ): Promise<HttpServer | undefined> {
+  if (probes === undefined && environment !== false) warnAboutMisspeltVariables(['probes']);
   const text = probes ?? (environment === false ? false : (readVariable('probes')?.trim() ?? false));
   if (text === false) return undefined;
   const what = probes === undefined ? variableName('probes') : 'probes';

@@ -13,6 +13,10 @@ const otherProtocolAfterMs = 500;
 
 const maxDeniedPools = 1_024;
 
+const plainStartAdvice = "'npx --no-install rserpool registrar' starts one";
+const tlsStartAdvice =
+  "this process uses TLS, and cannot reach a registrar that runs without it; 'npx --no-install rserpool registrar --credential keys/registrar' starts one with TLS";
+
 const noAnswer = 'no answer';
 const silent = 'has answered before, but is silent';
 const closedAtOnce =
@@ -42,7 +46,8 @@ export class RegistrarAttempts {
     const invalidity = invalidityText(this.#network.security.validity);
     if (invalidity !== undefined) return `${invalidity}; tried ${tried.join(', ')}`;
     const isSilent = [...this.#outcomes.values()].every((outcome) => outcome === noAnswer);
-    const startAdvice = isSilent ? "; 'npx --no-install rserpool registrar' starts one" : '';
+    const usesTls = [...this.#outcomes.keys()].every((address) => address.startsWith('tls://'));
+    const startAdvice = isSilent ? `; ${usesTls ? tlsStartAdvice : plainStartAdvice}` : '';
     return `tried ${tried.join(', ')}${startAdvice}${this.adviceOn([...this.#unreached.values()])}`;
   }
 

@@ -3,6 +3,7 @@ import { addressList, wrongArgument } from './check-options.ts';
 import type { OrUndefined } from './check-options.ts';
 import { networkChecks, noCompatibility } from './client-options.ts';
 import { parseLabels } from './labels.ts';
+import { warnAboutMisspeltVariables } from './misspelt-variables.ts';
 import type { NetworkOptions } from '../network/network.ts';
 import { readVariable, severalValues, variableName } from './variables.ts';
 
@@ -29,6 +30,8 @@ const tlsVariables: Variables = {
   pskFile: ['tls-psk-file'],
   pskIdentity: ['tls-psk-identity'],
 };
+
+const credentialVariables: Variables = { tls: ['tls', flag], credential: ['credential'] };
 
 const switchVariables: Variables = { compatibility: ['compatibility', networkChecks.compatibility] };
 
@@ -66,9 +69,12 @@ export const userVariables: Variables = {
 export function withEnvironment<Given extends Options>(options: Given, more: Variables = {}): Given {
   if (options.environment === false) return options;
   const hasTls = (options.credential ?? options.tlsFiles ?? options.tls) !== undefined;
+  const variables = { ...networkVariables, ...more };
+  const tlsNames = hasTls ? [] : unsetNames({ ...tlsVariables, ...credentialVariables });
+  warnAboutMisspeltVariables([...unsetNames(variables, options), ...tlsNames]);
   return {
     ...options,
-    ...read({ ...networkVariables, ...more }, options),
+    ...read(variables, options),
     ...(!hasTls && tlsOfEnvironment()),
   };
 }
@@ -91,6 +97,7 @@ export function compatibilityOf({ compatibility, environment }: Options): Option
  * @throws RSerPoolError invalid-argument
  */
 export function fixedPort(name: 'listen-port' | 'asap-listen-port', { environment }: Options): number {
+  if (environment !== false) warnAboutMisspeltVariables([name]);
   const text = (environment === false ? undefined : readVariable(name)?.trim()) ?? '0';
   if (!/^\d+$/.test(text) || Number(text) > 0xffff)
     throw wrongArgument(variableName(name), 'a port up to 65535', text);
@@ -99,9 +106,16 @@ export function fixedPort(name: 'listen-port' | 'asap-listen-port', { environmen
 
 function tlsOfEnvironment(): object {
   const tlsFiles = read(tlsVariables);
-  const { tls, ...credential } = read({ tls: ['tls', flag], credential: ['credential'] });
+  const { tls, ...credential } = read(credentialVariables);
   const hasFiles = Object.keys(tlsFiles).length > 0 || (tls === true && !('credential' in credential));
   return hasFiles ? { ...credential, tlsFiles } : credential;
+}
+
+/** The names of the variables whose option is not given. */
+function unsetNames(variables: Variables, given: object = {}): string[] {
+  return Object.entries(variables).flatMap(([option, [name]]) =>
+    Reflect.get(given, option) === undefined ? name : [],
+  );
 }
 
 function read(variables: Variables, given: object = {}): Record<string, unknown> {

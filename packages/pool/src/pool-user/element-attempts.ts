@@ -143,7 +143,7 @@ export class ElementAttempts {
       this.#otherProtocol === undefined
         ? (this.#withheld ??
           noLabelsText(this.#labels) ??
-          "the pool has no usable server; check its servers with 'rserpool status'")
+          "the pool has no usable server; check its servers with 'rserpool dump'")
         : `its servers speak ${this.#otherProtocol}, which has no sessions: get their addresses with PoolUser.resolve, and connect to them directly`;
     return { code: ErrorCode.noElement, event: 'no element', text };
   }

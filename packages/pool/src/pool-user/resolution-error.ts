@@ -23,7 +23,7 @@ export function resolutionError(
     case 'no-element':
       return new RSerPoolError(
         ErrorCode.noElement,
-        `${what}: ${unknownPoolReason(causes) ?? noLabelsText(selector) ?? "has no server in service; check its servers with 'rserpool status'"}`,
+        `${what}: ${unknownPoolReason(causes) ?? noLabelsText(selector) ?? "has no server in service; check its servers with 'rserpool dump'"}`,
       );
     case 'stopped':
       return new RSerPoolError(

@@ -10,7 +10,7 @@ export const uncommittedRequestText =
   "has not committed the request. If it is slow, raise 'timeoutMs'. Otherwise check that 'serve' answers with session.commit(message, { reply }) without waiting for a full batch, and that this client reads the replies to 'send'";
 
 export const rejectionText =
-  'servers have rejected the session, because they are full or do not accept its state, which may have expired or need another state key';
+  "servers have rejected the session, because they are full or do not accept its state, which may have expired or need another state key; if they serve RPC, use 'connect' instead of 'openSession'";
 
 /** @param commitError why a session with commits has ended */
 export function undeliveredText(

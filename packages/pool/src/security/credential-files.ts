@@ -1,7 +1,7 @@
 // Apart from credential.ts, so that `rserpool/handler` can read a state key without loading TLS.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { readTextFile, wrongFile } from './text-file.ts';
+import { looksLikePath, readTextFile, wrongFile } from './text-file.ts';
 
 /** The files of a credential. The first three are named as in a Kubernetes secret of cert-manager. @internal */
 export const credentialFiles = {
@@ -25,4 +25,13 @@ export function credentialStateKey(
   if (keys.length === 0 || !keys.every((key) => /^[\da-f]{64}$/i.test(key)))
     throw wrongFile('credential', `${path}: expected keys of 64 hexadecimal digits`);
   return keys.join(',');
+}
+
+/** Explains why {@link credentialStateKey} has found no key in this folder. @internal */
+export function whyNoStateKey(credential: string): string {
+  const folder = looksLikePath(credential)
+    ? `the credential folder '${credential}'`
+    : 'the credential folder';
+  const problem = existsSync(credential) ? `has no file ${credentialFiles.stateKey}` : 'does not exist';
+  return `${folder} ${problem}. Set RSERPOOL_CREDENTIAL or the option 'credential' to a server's folder, such as keys/server`;
 }

@@ -34,7 +34,7 @@ export const readTextFile: ReadFile = (option, path) => {
 };
 
 /** Users often pass a key or a token itself where the path of its file belongs. */
-function looksLikePath(text: string): boolean {
+export function looksLikePath(text: string): boolean {
   const [firstSegment = ''] = /^\/?[^/\\]+/.exec(text) ?? [];
   if (existsSync(firstSegment)) return true;
   const hasFolderOrExtension = /[/\\]|\.[a-z]{1,5}$/.test(text);

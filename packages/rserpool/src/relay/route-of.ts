@@ -44,7 +44,7 @@ export function routeOf(
     origins: origins.map(readOrigin),
     hasOwners: service.hasOwners,
     keyScope,
-    hasKey: !keys.isKeyless,
+    missingKeyAdvice: keys.isKeyless ? keys.advice : undefined,
     memoryBudget: options.memoryBudget,
   });
 }

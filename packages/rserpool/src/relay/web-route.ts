@@ -3,6 +3,7 @@ import type { Writable } from 'node:stream';
 import { TransportError } from '@rserpool/core';
 import { isOwnHost } from '@rserpool/pool/internal';
 import { requestType } from '../browser/protocol.ts';
+import { makeKeyAdvice } from '../calls/server/state-keys.ts';
 import { ApiError } from './api-error.ts';
 import type { Caller, Callers } from './callers.ts';
 import { consumedBody, isNodeResponse, isRequest, mountingAdvice, mountingEvent } from './mounting.ts';
@@ -21,7 +22,8 @@ export interface WebRouteParts extends RoomOptions {
   readonly origins: readonly string[];
   readonly hasOwners: boolean;
   readonly keyScope: KeyScope;
-  readonly hasKey: boolean;
+  /** For the log. Undefined if the handler has a state key. */
+  readonly missingKeyAdvice: string | undefined;
 }
 
 /** A request, and the way to answer it, on any kind of HTTP server. */
@@ -154,7 +156,7 @@ function isOwnOrigin(origin: string, { headers, url }: Exchange): boolean {
 /** @throws ApiError */
 function callOf(
   { method, headers, body, url }: Exchange,
-  { hasKey, pool }: WebRouteParts,
+  { missingKeyAdvice, pool }: WebRouteParts,
 ): { method: string; body: AsyncIterable<Uint8Array> } {
   if (method !== 'POST')
     throw new ApiError(
@@ -171,11 +173,10 @@ function callOf(
         ? "expected a request of 'rserpool/browser', got no body. If you wrap or copy the request, pass its body on."
         : "expected a request of 'rserpool/browser', got another Content-Type. If you wrap 'fetch', copy its headers with 'new Headers(init.headers)'.",
     );
-  if (!hasKey) {
-    const text =
-      "the handler has no state key, and all instances need the same secret key. Make one with 'openssl rand -hex 32', and set RSERPOOL_KEY to it";
-    pool.host.log('error', 'no key', { text, pool: pool.name });
-    throw new ApiError(500, 'no-key', text);
+  if (missingKeyAdvice !== undefined) {
+    const problem = 'the handler has no state key, and all instances need the same secret key.';
+    pool.host.log('error', 'no key', { text: `${problem} ${missingKeyAdvice}`, pool: pool.name });
+    throw new ApiError(500, 'no-key', `${problem} ${makeKeyAdvice}`);
   }
   try {
     return { method: decodeURIComponent(new URL(url).pathname.split('/').findLast(Boolean) ?? ''), body };

@@ -40,6 +40,8 @@ export function checkEntryOptions<Options extends object>(
   checks: Checks<Options>,
   required: readonly (keyof Options & string)[] = [],
 ): Given<Options> {
+  // Without any options, the better message names the required one.
+  if ((options as unknown) === undefined) checkExactOptions(owner, {} as Options, checks, required);
   plainObject(options, `the options of ${owner}`);
   for (const [name, advice] of Object.entries(droppedOptions))
     if (Reflect.get(options, name) !== undefined)

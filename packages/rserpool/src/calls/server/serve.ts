@@ -97,7 +97,7 @@ export async function startServer(
   const sealing = hasState ? new StateKeys(pool, options) : undefined;
   let keys = sealing;
   let needsKey = !rules.allowsKeylessLoopback;
-  if (needsKey && sealing?.isKeyless === true) guardKeyless(pool, false, log);
+  if (needsKey && sealing?.isKeyless === true) guardKeyless(pool, false, log, sealing.advice);
   // An object needs no key until its first step.
   const ciphers = journalCiphers(pool, () => {
     keys ??= new StateKeys(pool, options);
@@ -131,7 +131,7 @@ export async function startServer(
   };
   const guard = (isOnlyHere: boolean): void => {
     needsKey ||= !isOnlyHere;
-    if (sealing?.isKeyless === true) guardKeyless(pool, isOnlyHere, log);
+    if (sealing?.isKeyless === true) guardKeyless(pool, isOnlyHere, log, sealing.advice);
     if (options.methods === undefined) logExposedMethods(pool, service.methods, isOnlyHere, log);
   };
   const layer = callLayer(

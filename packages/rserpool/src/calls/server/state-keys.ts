@@ -2,11 +2,21 @@ import { hash } from 'node:crypto';
 import type { CallServer, StateSealing } from '@rserpool/call-engine';
 import { ErrorCode, RSerPoolError } from '@rserpool/pool';
 import type { Log } from '@rserpool/pool';
-import { credentialStateKey, noKey, readVariable, stateKeys, withEnvironment } from '@rserpool/pool/internal';
+import {
+  credentialStateKey,
+  noKey,
+  readVariable,
+  stateKeys,
+  warnAboutMisspeltVariables,
+  whyNoStateKey,
+  withEnvironment,
+} from '@rserpool/pool/internal';
 import type { Keys } from '@rserpool/pool/internal';
 import { poolHandle } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
 import type { ServeOptions } from './serve-options.ts';
+
+export const makeKeyAdvice = "Make one with 'openssl rand -hex 32', and set RSERPOOL_KEY to it";
 
 /** The keys of a server: those of its option, or else of RSERPOOL_KEY, or else of its credential. */
 export class StateKeys implements StateSealing {
@@ -17,6 +27,8 @@ export class StateKeys implements StateSealing {
   readonly servers = new Set<CallServer>();
   keys: Keys;
   readonly #followsCredential: boolean;
+  /** The folder in which the keys were looked for. */
+  readonly #credential: string | undefined;
 
   /** @throws RSerPoolError invalid-argument */
   constructor(pool: string, options: ServeOptions<object, unknown>) {
@@ -24,7 +36,15 @@ export class StateKeys implements StateSealing {
     this.poolHandle = poolHandle(pool);
     this.maxTokenAgeMs = options.maxTokenAgeMs ?? Infinity;
     this.#followsCredential = key === '';
-    this.keys = stateKeys(key || (credentialStateKey(withEnvironment(options)) ?? ''));
+    if (key === '' && options.environment !== false) warnAboutMisspeltVariables(['key']);
+    this.#credential = key === '' ? withEnvironment(options).credential : undefined;
+    this.keys = stateKeys(key || (credentialStateKey({ credential: this.#credential }) ?? ''));
+  }
+
+  /** What to do if there is no key. It can name a folder, so it is not for clients. */
+  get advice(): string {
+    if (this.#credential === undefined) return makeKeyAdvice;
+    return `It has none, because ${whyNoStateKey(this.#credential)}. With your own certificates, set RSERPOOL_KEY instead`;
   }
 
   get isKeyless(): boolean {
@@ -44,11 +64,11 @@ export function digest(data: Uint8Array | string): string {
 }
 
 /** A key that everybody knows will do on loopback: others on this machine could register servers of their own anyway. */
-export function guardKeyless(pool: string, isOnlyHere: boolean, log: Log): void {
+export function guardKeyless(pool: string, isOnlyHere: boolean, log: Log, advice = makeKeyAdvice): void {
   if (!isOnlyHere)
     throw new RSerPoolError(
       ErrorCode.invalidArgument,
-      `key: pool '${pool}' encrypts the session state and journals that its clients hold, so all its servers need the same secret key. Make one with 'openssl rand -hex 32', and set RSERPOOL_KEY to it`,
+      `key: pool '${pool}' encrypts the session state and journals that its clients hold, so all its servers need the same secret key. ${advice}`,
     );
   log('info', 'no key', {
     text: 'Without a state key, clients can read and forge session state. Set RSERPOOL_KEY before you deploy.',

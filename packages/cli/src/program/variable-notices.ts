@@ -1,0 +1,42 @@
+// Tells the user about environment variables that do not have the effect that they seem to have.
+import { readVariable, warnAboutMisspeltVariables } from '@rserpool/pool/internal';
+import type { Command } from 'commander';
+import { ExitCode, exitCodeOf } from '../exit-code.ts';
+import { type GivenSettings, writtenName } from '../settings/read-settings.ts';
+import type { SettingTable } from '../settings/setting.ts';
+
+/** Commands often share one environment, so the variable of another command is no mistake. */
+export function checkVariableNames(command: Command, table: SettingTable, given: GivenSettings): void {
+  const wanted = Object.entries(table)
+    .filter(
+      ([name, { ignoresEnvironment }]) => ignoresEnvironment !== true && given.options[name] === undefined,
+    )
+    .map(([name]) => writtenName(name));
+  warnAboutMisspeltVariables([...wanted, 'config'], optionNamesBelow(rootOf(command)));
+}
+
+/** Whether a command has failed at its default address, although RSERPOOL_REGISTRAR may name another. */
+export function hasIgnoredRegistrarVariable(
+  error: unknown,
+  table: SettingTable,
+  operands: readonly string[],
+): boolean {
+  const usesDefaultAddress = !('registrar' in table) && operands.length === 0;
+  return (
+    usesDefaultAddress &&
+    exitCodeOf(error) === ExitCode.noRegistrar &&
+    readVariable('registrar') !== undefined
+  );
+}
+
+export function ignoredRegistrarText(command: string): string {
+  return `'${command}' does not read RSERPOOL_REGISTRAR, which has the port for clients. Pass the registrar's host or ENRP address: rserpool ${command} HOST`;
+}
+
+function rootOf(command: Command): Command {
+  return command.parent === null ? command : rootOf(command.parent);
+}
+
+function optionNamesBelow({ options, commands }: Command): string[] {
+  return [...options.map((option) => option.name()), ...commands.flatMap(optionNamesBelow)];
+}

@@ -1,0 +1,38 @@
+import { meantName } from '@rserpool/core';
+import { warnOnce } from '../compatibility/deprecations.ts';
+import { variableName } from './variables.ts';
+
+/** `rserpool run` sets this for its jobs, and a job can run the command again, which reads RSERPOOL_JOBS. */
+const jobVariable = variableName('job');
+
+/**
+ * Warns about each variable that looks like a misspelling of one that this process would read, and that is not set.
+ * @param wanted as on the command line: `tls-key`
+ * @param known further names that are no mistake
+ * @internal
+ */
+export function warnAboutMisspeltVariables(wanted: readonly string[], known: readonly string[] = []): void {
+  const correct = new Set([...wanted, ...known].map(variableName));
+  for (const variable of variablesOfProcess()) {
+    if (correct.has(variable) || variable === jobVariable) continue;
+    const meant = meantVariable(variable, wanted);
+    if (meant !== undefined && process.env[meant] === undefined)
+      warnOnce(`the environment variable ${variable} is ignored. Did you mean ${meant}?`, 'Warning');
+  }
+}
+
+/** The two parts are compared separately, since the long common prefix would make any two short names look alike. */
+function meantVariable(variable: string, wanted: readonly string[]): string | undefined {
+  const [, prefix = '', rest = ''] = /^(rser_pool|r[a-z]{6,8})_(\w+)$/i.exec(variable) ?? [];
+  if (prefix === '' || meantName(prefix, ['rserpool']) === undefined) return undefined;
+  const name = meantName(rest, wanted);
+  return name && variableName(name);
+}
+
+function variablesOfProcess(): readonly string[] {
+  try {
+    return Object.keys(process.env);
+  } catch {
+    return []; // Deno may allow only some variables
+  }
+}
