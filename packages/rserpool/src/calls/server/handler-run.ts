@@ -193,7 +193,9 @@ export class HandlerRun {
     const input = this.#call.beginRun(this.#input());
     invocation.onMethodCall(target === undefined ? self : undefined);
     if (schema === undefined) return method.call(self, input, call);
-    return checkedInput(schema, this.#call.method, input).then((checked) => method.call(self, checked, call));
+    const validation = checkedInput(schema, this.#call.method, input);
+    const checkedValue = this.#steps.checks?.watchSchema(validation) ?? validation;
+    return checkedValue.then((checked) => method.call(self, checked, call));
   }
 
   #input(): unknown {

@@ -41,6 +41,8 @@ export class CallSteps implements InvocationOwner {
   invocation: Invocation | undefined;
   /** Functions of steps that have not ended, including those of discarded runs. */
   runningFunctions: Set<Promise<unknown>> | undefined;
+  /** Defined under `testPool`. */
+  readonly checks: TestChecks | undefined;
   readonly #call: CallFacts;
   readonly #cancellation: Cancellation;
   readonly #settings: StepSettings;
@@ -56,6 +58,7 @@ export class CallSteps implements InvocationOwner {
     this.#call = call;
     this.#cancellation = cancellation;
     this.#settings = settings;
+    this.checks = settings.testing && new TestChecks(settings.testing);
   }
 
   get unwinds(): boolean {
@@ -181,7 +184,7 @@ export class CallSteps implements InvocationOwner {
 
   #newContext(journal: Journal): StepContext {
     const { served } = this;
-    const { testing, monitor, stepRules } = this.#settings;
+    const { monitor, stepRules } = this.#settings;
     return {
       served,
       rules: stepRules,
@@ -191,7 +194,7 @@ export class CallSteps implements InvocationOwner {
       cancellation: this.#cancellation,
       toleratesMoves: this.unwinds,
       status: this.#reportStatus(),
-      checks: testing && new TestChecks(testing),
+      checks: this.checks,
       stopError: () => this.stopError,
       errorClasses: monitor.errorClasses,
       warnerOf: (step) => (text) => monitor.warnOfLoss(served.method, step, text),

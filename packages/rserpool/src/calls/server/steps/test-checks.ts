@@ -1,4 +1,5 @@
 import { textOfValue } from '@rserpool/call-engine';
+import { CallError } from '../../call-error.ts';
 import { digest } from '../state-keys.ts';
 import { RunningStep } from './running-step.ts';
 import type { Source } from './running-step.ts';
@@ -16,6 +17,9 @@ interface Point {
   readonly label: string;
   readonly digest: string;
 }
+
+const schemaAdvice =
+  'A schema runs again in each replay, so move its I/O, time and random numbers into a step of the handler.';
 
 /** More different labels at one position mean that step names change in each run, so interrupting would never end. */
 const maxLabelsPerPosition = 100;
@@ -35,6 +39,8 @@ export class TestChecks {
   /** How many of the points the current run has passed. */
   #passed = 0;
   #state: object = {};
+  /** Digests of what the input schema has returned in all runs. */
+  readonly #inputs = new Set<string>();
 
   constructor(options: StepTestOptions) {
     this.#options = options;
@@ -49,6 +55,20 @@ export class TestChecks {
       if (this.#mode !== 'interrupted') this.#points = [];
       this.#mode = 'recording';
       this.#repeatingSources.clear();
+    }
+  }
+
+  /** Records the result of the input schema, so that an error can name the schema as the cause. */
+  async watchSchema(validation: Promise<unknown>): Promise<unknown> {
+    try {
+      const input = await validation;
+      this.#inputs.add(digest(textIfData(input)));
+      return input;
+    } catch (thrown) {
+      if (this.#mode === 'recording' && this.#points.length === 0) throw thrown; // no replay
+      if (this.#inputs.size > 0 && thrown instanceof CallError)
+        thrown.message += ` (The input schema is not deterministic: it accepted this input before. ${schemaAdvice})`;
+      throw thrown;
     }
   }
 
@@ -88,6 +108,8 @@ export class TestChecks {
         : `reaches ${label} instead of ${first?.label}`;
     const position =
       lastStep === undefined || label.endsWith(lastStep.label) ? '' : `, after ${lastStep.label}`;
+    if (this.#inputs.size > 1)
+      return `the input schema is not deterministic: it returned another value, and a replay ${what}${position}. ${schemaAdvice}`;
     return `the handler is not deterministic: a replay ${what}${position}. Put I/O, time and random numbers into steps, and do not change fields or variables inside a step. Steps cannot be nested.`;
   }
 
