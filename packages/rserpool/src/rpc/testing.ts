@@ -1,7 +1,13 @@
 // `rserpool/rpc/testing`: a pool for an application's own tests.
 import { flag, noCompatibility, plainObject } from '@rserpool/pool/internal';
 import type { Checks } from '@rserpool/pool/internal';
-import type { Checked, CheckedOptions, ContextOf, StrictlyChecked } from '../calls/server/serve-types.ts';
+import type {
+  Checked,
+  CheckedOptions,
+  ContextOf,
+  StrictlyChecked,
+  WithSchemaInputs,
+} from '../calls/server/serve-types.ts';
 import { startServer } from '../calls/server/serve.ts';
 import { startTestPool } from '../calls/test-pool.ts';
 import type { TestControls } from '../calls/test-pool.ts';
@@ -13,7 +19,10 @@ import type { WithoutDroppedOptions } from './options.ts';
 import { serveChecks, setupOf } from './serve.ts';
 import type { ServeOptions } from './serve.ts';
 
-export type { TestControls };
+export type { TestControls, WithSchemaInputs };
+
+/** Lets a test pass what a schema accepts, such as an input without a field that has a default. */
+type SchemaClient<H, Schemas> = unknown extends Schemas ? unknown : Pool<WithSchemaInputs<H, Schemas>>;
 
 /** Options of {@link testPool}, which include those of `serve`. */
 export interface TestPoolOptions<H = object, Context = never> extends ServeOptions<H, Context> {
@@ -68,7 +77,7 @@ export async function testPool<H extends object, Options = unknown, Schemas = un
   options: CheckedOptions<TestPoolOptions<H, ContextOf<H>>, H, Options, Schemas, Exact> &
     StrictlyChecked<Exact, Options> &
     WithoutDroppedOptions,
-): Promise<Pool<H> & TestControls> {
+): Promise<SchemaClient<H, Schemas> & Pool<H> & TestControls> {
   const {
     interruptSteps = false,
     client,
@@ -80,7 +89,8 @@ export async function testPool<H extends object, Options = unknown, Schemas = un
     {
       serve: (pool, defaults, registrars) =>
         startServer(pool, handlers, { ...setupOf({ ...defaults, ...given, registrars }), testing }),
-      connect: (pool, defaults, registrars) => connect<H>(pool, { ...defaults, ...client, registrars }),
+      connect: (pool, defaults, registrars) =>
+        connect<H>(pool, { ...defaults, ...client, registrars }) as SchemaClient<H, Schemas> & Pool<H>,
     },
   );
 }

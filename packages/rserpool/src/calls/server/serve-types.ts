@@ -24,8 +24,11 @@ type ContextIn<C> = 'context' extends keyof NonNullable<C> ? NonNullable<C>['con
  * whereas options of the type `ServeOptions` widen `H`.
  */
 export type Checked<H, Schemas = unknown, Exact = unknown> = Noted<Exact> &
-  (H extends new () => infer S ? new () => CheckedMembers<S, Schemas> : CheckedMembers<H, Schemas>);
-type CheckedMembers<H, Schemas> = {
+  (H extends new () => infer S
+    ? new () => CheckedMembers<S, Schemas, 'state'>
+    : CheckedMembers<H, Schemas, 'local'>);
+/** The fields of a class are the session state. Those of an object stay in its process, so they may be anything. */
+type CheckedMembers<H, Schemas, Fields extends 'state' | 'local'> = {
   [K in keyof H]: K extends Inherited<H>
     ? H[K]
     : H[K] extends (...args: infer A) => infer R
@@ -36,7 +39,9 @@ type CheckedMembers<H, Schemas> = {
         ? H[K]
         : K extends 'prototype'
           ? "the constructor gets no arguments: give dependencies to the option 'context'"
-          : `'${K & string}' cannot be kept: give dependencies to the option 'context', and make a getter private`;
+          : Fields extends 'local'
+            ? H[K]
+            : `'${K & string}' cannot be kept: give dependencies to the option 'context', and make a getter private`;
 };
 
 /** The members of Node's base classes, which are neither served nor kept. */
@@ -121,6 +126,15 @@ type Offered<S, Names, Schemas> = {
   ]: S[K] extends (...args: infer A) => infer R
     ? (input: K extends Names ? Nameless<InputOf<Schemas, K, A[0]>> : never) => Nameless<R>
     : never;
+};
+/** The handlers, whose methods also take the inputs of their schemas. */
+export type WithSchemaInputs<H, Schemas> = H extends new () => infer S
+  ? new () => MethodsWithSchemaInputs<S, Schemas>
+  : MethodsWithSchemaInputs<H, Schemas>;
+type MethodsWithSchemaInputs<S, Schemas> = {
+  [K in keyof S]: S[K] extends (...args: infer A) => infer R
+    ? (input: A[0] | Nameless<InputOf<Schemas, K, A[0]>>) => R
+    : S[K];
 };
 /** In `add(sku: string, count: number)`, `count` would be the Call. */
 type IsCallable<F> = F extends AnyFunction
