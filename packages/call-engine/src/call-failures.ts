@@ -75,7 +75,7 @@ export function failureOf(value: unknown): CallFailure {
 }
 
 export function diverged(method: string, received: number): CallFailure {
-  const message = `${method}: the stream ran again, and did not repeat the items that the caller already has (${received}). Record their source with 'call.stream', or skip the first 'call.received' items.`;
+  const message = `${method}: the stream ran again, and did not repeat the items that the caller already has (${received}). Record their source with 'call.stream', or skip the first 'call.received' items. If it is a subscription to live events, call 'liveStream(call)' first.`;
   return { code: callFailures.streamDiverged, message, done: 'perhaps' };
 }
 

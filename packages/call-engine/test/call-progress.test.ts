@@ -12,8 +12,8 @@ const progressOf = (count: number, resume: object): CallProgress =>
 
 test('a run from a checkpoint fails if the reader lacks one of its items', () => {
   const resume = { checkpoint: { items: 2, checksum: '1-1', step: 0, count: 2 } };
-  expect(progressOf(2, resume).onItem('"third"', true)).toBe(true);
-  expect(progressOf(1, resume).onItem('"third"', true)).toMatchObject({ code: 'stream-diverged' });
+  expect(progressOf(2, resume).onItem('"third"', true, true)).toBe(true);
+  expect(progressOf(1, resume).onItem('"third"', true, true)).toMatchObject({ code: 'stream-diverged' });
   expect(progressOf(1, resume).failureToCommit(true)).toMatchObject({ code: 'stream-diverged' });
 });
 

@@ -41,6 +41,8 @@ export class CallProgress {
   /** The last one that was compared with that. */
   #lastLooked: Resume | undefined;
   #hasChanges = false;
+  /** The number of the next item after which `#resume` gets a further prefix. */
+  #nextPrefixCount = 1;
 
   constructor({
     method,
@@ -52,10 +54,10 @@ export class CallProgress {
     placing,
     retried,
   }: ProgressParts) {
-    const { checkpoint, effect, entry, beside } = last;
+    const { checkpoint, effect, entry, beside, prefixes } = last;
     // If the reader has nothing beyond the checkpoint, this run does anew all that the last one has not committed.
     const isAnew = isTrusted || delivered.count <= (checkpoint?.items ?? 0);
-    const resume = isAnew ? { checkpoint, effect, entry, beside } : last;
+    const resume = isAnew ? { checkpoint, effect, entry, beside, prefixes } : last;
     this.position = new StreamPosition(delivered, resume, placing, retried);
     this.#method = method;
     this.#state = state;
@@ -119,11 +121,12 @@ export class CallProgress {
 
   /**
    * @param isPaced its changes are looked at, which takes time in proportion to the state
+   * @param hasReader false once the reader has left
    * @returns whether the item is to be sent, or why the stream cannot go on
    */
-  onItem(item: EncodedValue, isPaced: boolean): boolean | CallFailure {
+  onItem(item: EncodedValue, isPaced: boolean, hasReader: boolean): boolean | CallFailure {
     const { position } = this;
-    const kind = position.add(item);
+    const kind = position.add(item, hasReader);
     if (kind === 'diverged' || this.#hasGap) return diverged(this.#method, position.delivered.count);
     const looks = isPaced || position.isContinuing || this.#check !== undefined;
     const own = looks && this.#state !== undefined ? this.#state.changes() : noFields;
@@ -135,6 +138,14 @@ export class CallProgress {
     if ((listed ?? prologue ?? this.#resume.own) !== undefined)
       this.#resume = { ...this.#resume, own: listed, prologue };
     return true;
+  }
+
+  /** The items up to this number are on their way. Only now may the client get their checksums: the next run need not repeat an unsent item. */
+  onSent(count: number): void {
+    if (count < this.#nextPrefixCount) return;
+    const prefixes = this.position.prefixes.upTo(count);
+    while (this.#nextPrefixCount <= count) this.#nextPrefixCount *= 2;
+    this.#resume = { ...this.#resume, prefixes: prefixes.length > 0 ? prefixes : undefined };
   }
 
   /** @returns why the run must not commit */
@@ -175,10 +186,10 @@ export class CallProgress {
     return isFurther;
   }
 
-  /** A run from a checkpoint leaves nothing out, so it needs no list. */
+  /** A run from a checkpoint leaves nothing out, and a live stream changes nothing, so they need no list. */
   #listed(own: Fields, isPaced: boolean): Resume['own'] {
     const { position } = this;
-    if (position.hasCheckpoint) return undefined;
+    if (position.hasCheckpoint || position.isLive) return undefined;
     const before = new Map(this.#resume.own);
     const listed = new Map(Array.from(this.#check?.lacking ?? [], (name) => [name, '']));
     for (const [name, text] of own) {

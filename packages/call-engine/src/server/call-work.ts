@@ -165,11 +165,10 @@ export class CallWork {
     items.flush();
     this.#noteEffect();
     this.#effectsAtPlace = this.#identity?.innerEffects ?? 0;
-    const isNew = this.progress.onItem(item, items.isPaced);
+    const isNew = this.progress.onItem(item, items.isPaced, this.#call.departure === undefined);
     if (typeof isNew === 'object') return isNew;
     if (isNew && this.hasCheckpoint) items.hold(item);
-    else if (isNew && this.#journal) this.#journal.follow(item, () => this.#sendItem(item, true));
-    else if (isNew) this.#sendItem(item, true);
+    else if (isNew) this.#sendAfterJournal(item);
     if (this.hasCredit) items.onResumed();
     return undefined;
   }
@@ -386,6 +385,17 @@ export class CallWork {
     this.#items?.flush(false);
     const details = { commit: 'checkpoint', resume: progress.news(), history } as const;
     this.#session.answer('progress', this.#call.head.id, undefined, details);
+  }
+
+  #sendAfterJournal(item: EncodedValue): void {
+    const { progress } = this;
+    const { count } = progress.position;
+    const send = (): void => {
+      this.#sendItem(item, true);
+      if (this.#taken < Infinity) progress.onSent(count);
+    };
+    if (this.#journal === undefined) send();
+    else this.#journal.follow(item, send);
   }
 
   /** @param bringsCookie false if the next message does */

@@ -2,7 +2,7 @@ import { maxCookieBytes } from '@rserpool/core';
 import { BusyMap } from '@rserpool/core/internal';
 import { overloaded } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
-import type { Answer, AnswerDetails, CallHead } from '../call-messages.ts';
+import type { Answer, AnswerDetails, CallHead, Departure } from '../call-messages.ts';
 import { maxValueBytes } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
 import type { HeldSession, ScheduledCall } from './call-scheduler.ts';
@@ -20,6 +20,8 @@ export interface HostedCall extends ScheduledCall {
   readonly kind: CallKind | undefined;
   readonly phase: CallPhase;
   readonly journal: object | undefined;
+  /** Defined once the reader of its stream has left. */
+  readonly departure: Departure | undefined;
   /** The calls before it have ended. */
   onTurn(nowMs: number): void;
   /** Another call is about to tell of its commit. */

@@ -19,6 +19,7 @@ import type { Journal } from './journal.ts';
 import type { KeyScheme } from './key-scheme.ts';
 import { prepareSave } from './prepare-save.ts';
 import type { CallKind, CheckpointEnd, RunningCall, ServedCall } from './served-call.ts';
+import type { Continuation } from './stream-position.ts';
 
 /** What a waiting call costs beside its input. */
 const waitingCallBytes = 512;
@@ -346,8 +347,8 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     this.#work.identity.countInnerEffects(calls);
   }
 
-  continues(): void {
-    this.#work.progress.position.continues();
+  continues(continuation: Continuation = 'skipping'): void {
+    this.#work.progress.position.continues(continuation);
   }
 
   restart(runsAgain: boolean): object {

@@ -33,6 +33,8 @@ export interface Resume {
   readonly isIncomplete?: boolean | undefined;
   /** Inner calls that were made before the first item, and never since. */
   readonly prologue?: readonly string[] | undefined;
+  /** Short checksums of the first 1, 2, 4, 8… items. They cover only items that were sent before this text. */
+  readonly prefixes?: readonly string[] | undefined;
 }
 
 /** It has to fit into the head of a call. */
@@ -41,6 +43,7 @@ const maxTextLength = 1_000;
 export function resumeText(resume: Resume): string {
   const text = JSON.stringify(resume);
   if (text.length <= maxTextLength) return text;
+  if (resume.prefixes !== undefined) return resumeText({ ...resume, prefixes: undefined });
   return JSON.stringify({ ...resume, own: undefined, others: undefined, isIncomplete: true });
 }
 
@@ -67,16 +70,22 @@ export function isAtPaidCheckpoint(text: string | undefined, items: number): boo
   return effect === true && items === checkpoint?.items;
 }
 
+/** The part of the text that a call with steps needs. Its journal has the rest. */
+export function resumeBesideJournal(text: string | undefined): string | undefined {
+  const { prefixes } = readResume(text ?? '{}');
+  return prefixes && resumeText({ prefixes });
+}
+
 const isTexts = (list: unknown): list is string[] =>
   Array.isArray(list) && list.every((text) => typeof text === 'string');
 
 function isResume(resume: unknown): resume is Resume {
   if (!isRecord(resume)) return false;
-  const { checkpoint, own = [], others = [], prologue = [], entry = [] } = resume;
+  const { checkpoint, own = [], others = [], prologue = [], entry = [], prefixes = [] } = resume;
   const isOwn = Array.isArray(own) && own.every((pair) => isTexts(pair) && pair.length === 2);
   return (
     isOwn &&
-    [others, prologue, entry].every(isTexts) &&
+    [others, prologue, entry, prefixes].every(isTexts) &&
     (checkpoint === undefined || isCheckpoint(checkpoint))
   );
 }

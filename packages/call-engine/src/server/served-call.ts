@@ -4,6 +4,7 @@ import type { CallMeta, CallStatus, Departure } from '../call-messages.ts';
 import type { ValueCodec } from '../value-codec.ts';
 import type { Journal } from './journal.ts';
 import type { KeyScheme } from './key-scheme.ts';
+import type { Continuation } from './stream-position.ts';
 
 /** A call that a handler is running. It ends by `done` or `fail`, perhaps inside {@link CallService.run}. */
 export interface ServedCall {
@@ -46,7 +47,7 @@ export interface ServedCall {
   beginJournal(): void;
   sendStatus(status: CallStatus): void;
   /** Says, before the first item, that this run leaves out those. Otherwise it must yield them again. */
-  continues(): void;
+  continues(continuation?: Continuation): void;
   /**
    * The call is a stream, so others need not wait for it.
    * @param isPaced there is credit for an item only when the application asks for it

@@ -3,6 +3,7 @@ import type { ChecksumAlgorithm } from '../item-checksum.ts';
 import type { EncodedValue } from '../values.ts';
 import type { Placing } from './key-scheme.ts';
 import type { CheckpointPlace } from './open-calls.ts';
+import { PrefixChecksums } from './prefix-checksums.ts';
 import type { Checkpoint, Resume } from './resume.ts';
 
 /** Of so many inner calls before the first item, a later run knows that they belong to none. */
@@ -18,6 +19,9 @@ export interface Delivered {
   readonly algorithm: ChecksumAlgorithm;
 }
 
+/** Why a handler does not repeat the reader's items: it skips `received` items of its source, or it yields only new events. */
+export type Continuation = 'skipping' | 'live';
+
 /**
  * Where one run of a call is, counted from the first item that its reader ever got.
  *
@@ -28,8 +32,10 @@ export class StreamPosition {
   readonly delivered: Delivered;
   /** What the handler sees as `received`. */
   readonly start: number;
+  readonly prefixes: PrefixChecksums;
   #items: ItemChecksum;
-  #isContinuing = false;
+  /** Undefined for a handler that repeats the reader's items. */
+  #continuation: Continuation | undefined;
   #hasSkipped = false;
   /** The reader's only item may differ from its repetition, since the handler could have left it out. */
   readonly #forgivesFirst: boolean;
@@ -49,7 +55,7 @@ export class StreamPosition {
 
   constructor(
     delivered: Delivered,
-    { checkpoint, own, prologue }: Resume,
+    { checkpoint, own, prologue, prefixes }: Resume,
     placing: Placing,
     retried?: CheckpointPlace,
   ) {
@@ -65,6 +71,7 @@ export class StreamPosition {
     this.#prologue = new Set(this.start === 0 ? [] : prologue);
     this.#didContinue = prologue !== undefined;
     this.#placing = placing;
+    this.prefixes = new PrefixChecksums(prefixes);
   }
 
   get count(): number {
@@ -93,7 +100,11 @@ export class StreamPosition {
 
   /** The handler follows `start`. */
   get isContinuing(): boolean {
-    return this.#isContinuing;
+    return this.#continuation !== undefined;
+  }
+
+  get isLive(): boolean {
+    return this.#continuation === 'live';
   }
 
   /** It has left out items whose changes were never committed. */
@@ -108,13 +119,15 @@ export class StreamPosition {
 
   /** As {@link Resume} has it. */
   get prologue(): readonly string[] | undefined {
-    return this.#isContinuing && !this.#hasCheckpoint ? [...this.#prologue] : undefined;
+    return this.isContinuing && !this.#hasCheckpoint ? [...this.#prologue] : undefined;
   }
 
   /** The handler says that it leaves out `start` items. After its first item that is too late. */
-  continues(): void {
-    if (!this.#isAtStart || this.#isContinuing) return;
-    this.#isContinuing = true;
+  continues(continuation: Continuation): void {
+    if (!this.#isAtStart) return;
+    const wasContinuing = this.isContinuing;
+    if (!this.isLive) this.#continuation = continuation;
+    if (wasContinuing) return;
     // Its retry begins at the first item again, with the same keys.
     if (this.#offset !== undefined) [this.#offset, this.#step] = [undefined, 0];
     if (this.#hasCheckpoint || this.start === 0) return;
@@ -122,14 +135,18 @@ export class StreamPosition {
     this.#items = new ItemChecksum(this.delivered.algorithm, this.start, this.delivered.checksum);
   }
 
-  add(item: EncodedValue): 'new' | 'repeated' | 'diverged' {
+  /** @param hasReader false if the reader has left. The run may then end before its last item, and is not compared before that. */
+  add(item: EncodedValue, hasReader: boolean): 'new' | 'repeated' | 'diverged' {
     const { count, checksum = '' } = this.delivered;
     this.#items.add(item);
     this.#isAtStart = false;
     this.#step = 0;
+    const isSamePrefix = this.isContinuing || this.#hasCheckpoint || this.prefixes.add(this.#items);
     if (this.count > count) return 'new';
-    if (this.count < count || checksum === '' || this.#items.text === checksum) return 'repeated';
-    if (!this.#forgivesFirst || !this.#isContinuing) return 'diverged';
+    if (checksum === '') return 'repeated';
+    if (this.count < count) return isSamePrefix || !hasReader ? 'repeated' : 'diverged';
+    if (this.#items.text === checksum) return 'repeated';
+    if (!this.#forgivesFirst || !this.isContinuing) return 'diverged';
     this.#hasOtherFirst = true;
     this.#items = new ItemChecksum(this.delivered.algorithm, count, checksum);
     return 'repeated';
@@ -151,7 +168,7 @@ export class StreamPosition {
     const name = digest.slice(0, nameLength);
     if (this.#hasCheckpoint || this.#offset !== undefined)
       return `${(this.#offset ?? 0) + this.count}.${this.#step}`;
-    if (!this.#isContinuing || this.#placing === 'never') return '';
+    if (!this.isContinuing || this.#placing === 'never') return '';
     if (this.#placing === 'when-repeated') return this.#isRepeated(digest) ? `${this.count}.0` : '';
     const prologue = this.#prologue;
     if (this.count === 0 || (this.#isAtStart && !this.#didContinue)) {

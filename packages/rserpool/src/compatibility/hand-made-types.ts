@@ -55,7 +55,7 @@ export interface LaterCallMembers<Context> {
    * The number of items of this stream that the caller received before a failover; 0 in the first run. A handler that reads this before
    * its first item must skip that many items. Other handlers must yield the same items again, and the reader gets each only once.
    *
-   * Use it for long streams without side effects or state changes. Otherwise use `call.stream`.
+   * Use it for long streams without side effects or state changes. Otherwise use `call.stream`, or `liveStream` for a subscription.
    * @throws TypeError if the call has already started a step
    * @example
    * ```ts

@@ -6,6 +6,7 @@ import {
   keyMarkOf,
   renewalOf,
   repeatsEffects,
+  resumeBesideJournal,
   textOfValue,
   tokenNameOf,
 } from '@rserpool/call-engine';
@@ -326,13 +327,11 @@ export class RelayedCall implements CallObserver, FrameSource {
 
   #advance(): Update {
     this.#position = { ...this.#position, ...this.#pending?.position, key: this.#historyKey };
-    const { attempts, items, checksum, hasCheckpoint } = this.#position;
+    if (this.#segments === undefined) return { position: JSON.stringify(this.#position) };
     // With steps, the token and the journal have all else.
-    return {
-      position: JSON.stringify(
-        this.#segments === undefined ? this.#position : { attempts, items, checksum, hasCheckpoint },
-      ),
-    };
+    const { attempts, items, checksum, hasCheckpoint } = this.#position;
+    const resume = resumeBesideJournal(this.#position.resume);
+    return { position: JSON.stringify({ attempts, items, checksum, hasCheckpoint, resume }) };
   }
 
   /** @param isWanted false: only if the state has changed */

@@ -22,6 +22,7 @@ export type { Step } from '../calls/server/steps/step-types.ts';
 export { nodeListener } from '../relay/node-listener.ts';
 export { CallError } from './call-error.ts';
 export type { CallErrorHasNoSubclasses_UseCodeAndData } from './call-error.ts';
+export { liveStream } from './live-stream.ts';
 export type { RouteHandler };
 
 /** Options of {@link handler}. The options that it shares with `serve` have the same meaning. */

@@ -28,6 +28,7 @@ export type { CallErrorHasNoSubclasses_UseCodeAndData } from './call-error.ts';
 export type { CallOptions, Methods, Pool, Sessions } from './client-types.ts';
 export { connect, saveSession } from './connect.ts';
 export type { ConnectOptions } from './connect.ts';
+export { liveStream } from './live-stream.ts';
 export type { WithoutDroppedOptions } from './options.ts';
 export { serve } from './serve.ts';
 export type { ServeOptions } from './serve.ts';

@@ -3,8 +3,9 @@ import { expect, test } from 'vitest';
 import { compile } from '../compiler.ts';
 
 const program = `
+import { EventEmitter, on } from 'node:events';
 import { z } from 'zod';
-import { CallError, connect, serve, type Call, type ConnectOptions, type ServeOptions, type ServerHook } from 'rserpool/rpc';
+import { CallError, connect, liveStream, serve, type Call, type Pool, type ConnectOptions, type ServeOptions, type ServerHook } from 'rserpool/rpc';
 import * as page from 'rserpool/rpc/browser';
 import { CallError as RouteError, handler, type HandlerOptions } from 'rserpool/rpc/handler';
 import { testPool, type TestPoolOptions } from 'rserpool/rpc/testing';
@@ -45,6 +46,30 @@ cart.helper();
 export const error = new CallError('declined', 'Declined.', { data: 1 });
 declare const thrown: unknown;
 if (thrown instanceof CallError) thrown.code satisfies string;
+
+export class Feed {
+  bus = new EventEmitter();
+  async *onPost(_: undefined, call: Call<{ db: number }>) {
+    liveStream(call);
+    for await (const [post] of on(this.bus, 'post')) yield String(post);
+  }
+}
+export const feeds = await serve('feeds', new Feed(), { methods: ['onPost'], context: { db: 1 } });
+// @ts-expect-error the fields of a class are its state
+serve('feeds', Feed, { methods: ['onPost'], context: { db: 1 } });
+
+export class Order {
+  place(input: { sku: string; count: number }) { return input.count; }
+}
+const place = z.object({ sku: z.string(), count: z.number().default(1) });
+export const orders = await testPool(Order, { methods: ['place'], inputs: { place } });
+export const desk = await testPool(new Order(), { methods: ['place'], inputs: { place } });
+(await orders.session().place({ sku: 'tea' })) satisfies number;
+(await desk.place({ sku: 'tea' })) satisfies number;
+orders satisfies Pool<typeof Order>;
+orders.session() satisfies ReturnType<Pool<typeof Order>['session']>;
+// @ts-expect-error the schema needs it too
+orders.session().place({ count: 1 });
 
 type Flag = 'strict' | 'unwind' | 'strictHooks' | 'compatibility' | 'callerHeaders' | 'moveAfterEachCall';
 declare const flags: Flag & (keyof ServeOptions | keyof ConnectOptions | keyof HandlerOptions | keyof TestPoolOptions);

@@ -21,6 +21,9 @@ export interface CallSettings extends StepSettings {
   readonly allowsUploadReuse: boolean;
 }
 
+/** The method behind `liveStream`. The symbol is global, since a bundle can have a second copy of the library. */
+export const declareLive = Symbol.for('rserpool.declareLive');
+
 const ignore = (): void => undefined;
 
 /**
@@ -39,6 +42,8 @@ export class HandlerCall implements RunningCall, ParentCall {
   #hasReadKey = false;
   #onCredit: (() => void) | undefined;
   #hasReadReceived = false;
+  /** This run has called `liveStream`. */
+  #isLive = false;
   #parts: ItemQueue | undefined;
   /** How often this run has made each call to another service: without a place, and at the last place. */
   #inner: Map<string, number> | undefined;
@@ -182,6 +187,22 @@ export class HandlerCall implements RunningCall, ParentCall {
     );
   }
 
+  [declareLive](): void {
+    if (this.#isLive) return;
+    if (this.#settings.resumesByHand)
+      throw new TypeError(
+        `${this.method}: 'liveStream' needs a server of 'rserpool/rpc', or the option 'strict'.`,
+      );
+    const { invocation } = this.#steps;
+    if (invocation?.isRunning !== true || invocation.plainItems > 0)
+      throw new TypeError(
+        `${this.method}: call 'liveStream(call)' in the handler, before its first 'yield'.`,
+      );
+    this.#steps.exclude("'liveStream'");
+    this.#isLive = true;
+    this.#served.continues('live');
+  }
+
   innerOrder(hasOwnKey: boolean, input?: EncodedValue): KeyOrder {
     const order = this.#served.keyScheme.innerOrder[hasOwnKey ? 'own' : 'inherited'];
     if (order === 'sorted' && sortedForm(input) !== canonicalForm(input)) this.#served.onNewerKey();
@@ -217,7 +238,7 @@ export class HandlerCall implements RunningCall, ParentCall {
   beginRun(input: unknown): unknown {
     const { upload } = this.#served;
     this.#inner = this.#innerAt = undefined;
-    this.#hasReadReceived = this.#hasReadKey = false;
+    this.#hasReadReceived = this.#hasReadKey = this.#isLive = false;
     if (upload === undefined) return input;
     if (this.#parts !== undefined) throw this.#uploadLost();
     const parts = this.#settings.allowsUploadReuse
@@ -287,6 +308,10 @@ export class HandlerCall implements RunningCall, ParentCall {
 
   /** @throws TypeError if the next run would lack what this one does for the items that it would leave out */
   #continues(): void {
+    if (this.#isLive && this.#served.hasEffects)
+      throw new TypeError(
+        `${this.method}: a stream that calls 'liveStream' cannot change the session state. Change it in another method.`,
+      );
     if (!this.#hasReadReceived) return;
     this.#served.continues();
     if (!this.#settings.resumesByHand && (this.#hasReadKey || this.#served.hasEffects))
