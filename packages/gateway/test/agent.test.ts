@@ -1,4 +1,4 @@
-import { createServer, get } from 'node:http';
+import { createServer, get, type RequestListener } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { Agent, buildConnector, request } from 'undici';
@@ -38,6 +38,16 @@ test.each([
   for (const name of 'abab') expect(await read('http://web.pool/')).toBe(`${name} web.pool`);
   expect(await read(`http://${host}:${await named('other')}/`)).toContain('other');
   await expect(read('http://empty.pool/')).rejects.toMatchObject({ code: 'no-element' });
+});
+
+test.each([
+  ['PoolAgent', withAgent],
+  ['poolConnector', withUndici],
+])('%s does not retry a request whose server dies', async (_, make) => {
+  const crash = vi.fn<RequestListener>(({ socket }) => void socket.destroy());
+  const { client } = await poolOf([await listen(createServer(crash)), await listen(createServer(crash))]);
+  await expect(make(client)('http://web.pool/')).rejects.toThrow(/socket hang up|other side closed/);
+  expect(crash).toHaveBeenCalledOnce();
 });
 
 test('https to a host that is no pool goes to port 443, unless the URL names another', async () => {

@@ -55,7 +55,23 @@ test('a large POST passes a server that refuses the connection; with no other it
   const post = { method: 'POST', body: '0123456789'.repeat(100_000) };
   const { url } = await proxyTo([await closedPort(), await serving(echo)]);
   expect(await (await fetch(url, post)).text()).toBe(post.body);
-  expect((await fetch((await proxyTo([await closedPort()])).url, post)).status).toBe(503);
+  const refusal = await fetch((await proxyTo([await closedPort()])).url, post);
+  expect(refusal.status).toBe(503);
+  expect(await refusal.text()).toMatch(/^rserpool proxy:/);
+});
+
+test.each(['HEAD', 'OPTIONS', 'TRACE'])('%s goes to another server when its server dies', async (method) => {
+  const { raw } = await proxyTo([await serving(crash), await serving(echo)]);
+  expect(await raw(`${method} / HTTP/1.1\r\nHost: web\r\n${last}`)).toMatch(/^HTTP\/1.1 200 /);
+});
+
+test('a GET is not repeated once its client has a part of the response', async () => {
+  const first = vi.fn<RequestListener>((_, response) => void response.write('half'));
+  const second = vi.fn(echo);
+  const response = await fetch((await proxyTo([await serving(first), await serving(second)])).url);
+  first.mock.calls[0]?.[0].socket.destroy();
+  await expect(response.text()).rejects.toThrow('terminated');
+  expect(second).not.toHaveBeenCalled();
 });
 
 test('a request that kills its servers gets three of them', async () => {

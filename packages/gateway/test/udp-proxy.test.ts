@@ -42,6 +42,23 @@ test.skipIf(lacks(await missingIcmpErrors()))(
   },
 );
 
+test.skipIf(lacks(await missingIcmpErrors()))(
+  'a flow whose server dies loses the refused datagram, and continues at another server',
+  async () => {
+    const [dying, client] = [await bound(), await bound()];
+    dying.on('message', (message, { port }) => dying.send(message, port, host));
+    const { pool, options } = await poolOf([dying.address().port, await named('b')], {}, 'udp');
+    const port = await portOf(startUdpProxy(pool, options));
+    expect(await ask(client, port, '1')).toBe('1');
+    dying.connect(dying.address().port, host);
+    await once(dying, 'connect');
+    const answer = ask(client, port, '2');
+    await until(async () => expect(await options.metrics.registry.metrics()).toContain('open_connections 0'));
+    client.send('3', port, host);
+    expect(await answer).toBe('b3');
+  },
+);
+
 test('flows are limited, and an idle one makes room', async () => {
   const { pool, options } = await poolOf([await named('a')], {}, 'udp');
   const port = await portOf(startUdpProxy(pool, { ...options, maxConnections: 1, timeoutMs: 100 }));

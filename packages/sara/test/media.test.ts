@@ -177,3 +177,14 @@ test('IPv6', () => {
   );
   expect([ack?.to, headerOf(ack?.message ?? { headers: [] }, 'Route')]).toEqual([sixth, '']);
 });
+
+test('the profile and the keys of SRTP pass unchanged', () => {
+  const secured = (host: string, port: number, key: string): Lines => [
+    `c=IN IP4 ${host}`,
+    `m=audio ${port} RTP/SAVP 0`,
+    `a=crypto:1 AES_CM_128_HMAC_SHA1_80 inline:${key.repeat(40)}`,
+  ];
+  expect(
+    call(new TestDispatcher(), secured(phone.host, 40_000, 'A'), secured(server.host, 50_000, 'B')),
+  ).toEqual([secured(own.host, 20_006, 'A'), secured(own.host, 20_004, 'B')]);
+});

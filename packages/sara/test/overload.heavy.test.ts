@@ -32,6 +32,12 @@ test('where some calls need much more than others, learning the load is better t
   );
 });
 
+test('by default, a server whose calls cost 1 % each gets at most 110', () => {
+  const admission = new AdmissionControl({ randomUint32: () => 0 }, {});
+  admission.observe([{ elementId: 1, talking: 50, load: 0.5 }]);
+  expect([109, 110].map((calls) => admission.hasRoom(1, calls))).toEqual([true, false]);
+});
+
 test('calls that ring are expected to cause as much load as others', () => {
   const server = new LearnedLoad();
   expect(server.loadWith(50)).toBe(0);

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { sourceTest } from '../src/forwarding/allowed-sources.ts';
 import { SipDns } from '../src/forwarding/sip-dns.ts';
 import { addressText } from '../src/sessions/address.ts';
@@ -194,4 +194,23 @@ test('DNS: the best SRV record that has an address, unless the URI has a port', 
     '192.0.2.9:5061',
     undefined,
   ]);
+});
+
+test('the log has one example a minute for each reason, and every message is counted', () => {
+  const scene = new Scene();
+  const { host, refusals } = scene.dispatcher;
+  const log = vi.spyOn(host, 'log');
+  for (let second = 0; second < 90; second++) {
+    refusals.drop('loop', phone);
+    refusals.drop('malformed', phone);
+    scene.wait(1_000);
+  }
+  const examples = log.mock.calls.filter(([level]) => level !== 'debug');
+  expect(examples.map(([, , fields]) => fields?.['reason'])).toEqual([
+    'loop',
+    'malformed',
+    'loop',
+    'malformed',
+  ]);
+  expect(refusals.dropped).toEqual({ loop: 90, malformed: 90 });
 });

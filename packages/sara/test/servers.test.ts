@@ -64,6 +64,22 @@ test.each(['REGISTER', 'SUBSCRIBE', 'MESSAGE'])('a %s gets 503 if its last serve
   expect(scene.replicated.size).toBe(0);
 });
 
+test.each(['INVITE', 'REGISTER'])('by default, an ignored %s goes to the next server after 2 s', (method) => {
+  const scene = new Scene();
+  scene.ask(method);
+  expect(scene.wait(1_900)).toEqual([]);
+  expect(linesOf(scene.wait(200))).toEqual([`${method} to 10.0.0.2:5060`]);
+});
+
+test('by default, a server is dead after 30 s without an answer to five probes a second', () => {
+  const state = new ServerHealth({});
+  state.onAnswer(false);
+  for (let count = 0; count < 5 * 30; count++) state.onAsked();
+  expect(state.health).toBe('silent');
+  state.onAsked();
+  expect(state.health).toBe('dead');
+});
+
 test('silence stops new calls soon, and means death much later', () => {
   const state = new ServerHealth({ deadAfterMs: 10_000 });
   const after = (ms: number): Health => {

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { defaultTransportTiming } from '../src/limits.ts';
 import { Heartbeat } from '../src/tcp/heartbeat.ts';
 import type { HeartbeatOptions } from '../src/tcp/heartbeat.ts';
 
@@ -37,6 +38,20 @@ describe('Heartbeat', () => {
     vi.advanceTimersByTime(1_000);
     expect(tokens.length).toBe(4);
   });
+
+  it.each([1, 1_000, 1_999])(
+    'by default gives a peer up after 10 to 14 s (last heard at %i ms)',
+    (heardAtMs) => {
+      const { heartbeatIntervalMs: intervalMs, heartbeatTimeoutMs: timeoutMs } = defaultTransportTiming;
+      const { heartbeat, silences } = started({ intervalMs, timeoutMs });
+      vi.advanceTimersByTime(heardAtMs);
+      heartbeat.received();
+      vi.advanceTimersByTime(9_999);
+      expect(silences).toHaveLength(0);
+      vi.advanceTimersByTime(4_001);
+      expect(silences).toHaveLength(1);
+    },
+  );
 
   it('detects silence after the timeout and at most two more intervals', () => {
     const { heartbeat, silences } = started();

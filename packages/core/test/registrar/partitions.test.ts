@@ -114,3 +114,29 @@ it.each([true, false])(
     );
   },
 );
+
+it('each side of a partition offers its own primary, until the network heals', () => {
+  const world = new RegistrarWorld();
+  world.mesh(2);
+  for (const side of [1, 2])
+    startElement(world, `e${side}`, [`r${side}`], {
+      elementId: side,
+      policy: { name: 'priority', priority: side },
+    });
+  const offers = () =>
+    [1, 2].map((side) => {
+      const client = new AsapClient(world, `u${side}`, `r${side}`);
+      return client.exchange({ type: 'handle-resolution', poolHandle: realPool });
+    });
+  const listOf = (...ids: number[]) => [{ elements: ids.map((elementId) => ({ elementId })) }];
+  world.clock.runFor(5_000);
+  expect(offers()).toMatchObject([listOf(2, 1), listOf(2, 1)]);
+
+  for (const left of ['r1', 'e1']) for (const right of ['r2', 'e2']) world.cut(left, right);
+  world.clock.runFor(60_000);
+  expect(offers()).toMatchObject([listOf(1), listOf(2)]);
+
+  for (const left of ['r1', 'e1']) for (const right of ['r2', 'e2']) world.heal(left, right);
+  world.clock.runFor(60_000);
+  expect(offers()).toMatchObject([listOf(2, 1), listOf(2, 1)]);
+});

@@ -62,7 +62,7 @@ function advertising({ advertises }: Row, flag: string, port: number): string[] 
   return advertises === undefined ? [] : [flag, `10.9.0.2${endings[advertises]}`];
 }
 
-function hostBehind(router: Machine, lan: Lan, { advertises }: Row): Machine {
+function hostBehind(router: Machine, lan: Lan, { advertises }: Pick<Row, 'advertises'>): Machine {
   const host = lan.machine(9);
   const namespace = host.exec('ip', 'netns', 'identify').trim();
   host.ip('link', 'delete', 'eth0');
@@ -130,6 +130,24 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft'))).each(['SCTP', 'TL
       await registrar.event('ready');
       return registrar;
     }
+
+    test('a client behind NAT needs no option, and over SCTP keeps its connection at a new address', async () => {
+      const lan = new Lan();
+      onTestFinished(() => lan.close());
+      const server = lan.machine(1);
+      const host = hostBehind(lan.machine(2), lan, { advertises: 'a mapped port' }); // no port of the client is forwarded
+      const registrar = ['--registrar', server.address];
+      await startFirstRegistrar(server);
+      await server.run('serve', 'ping-pong', ...registrar, ...as('server')).event('ready');
+      const pace = ['--count', '80', '--interval', '50', '--silence', '60000'];
+      const client = host.run('ping', ...pace, ...registrar, ...as('client'));
+      await client.event('answer');
+      if (transport === 'SCTP') {
+        host.changeAddress('192.168.0.3');
+        host.ip('route', 'add', 'default', 'via', '192.168.0.1');
+      }
+      expect(await client.event('summary')).toMatchObject({ answered: 80, lost: 0, failovers: [] });
+    });
 
     describe.each(rows.map((row) => [titleOf(row), row] as const))('%s', (_title, row) => {
       test('a server', async () => {

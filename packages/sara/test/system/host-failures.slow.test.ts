@@ -56,6 +56,30 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft')))('a dispatcher', (
     await until(() => !hasAddress(machine) && machine.exec('nft', 'list tables') === '');
   });
 
+  test('that hangs leaves its media to the kernel, while its host has the address', async () => {
+    const site = await Site.start();
+    const [machine] = site.machines;
+    await site.startSipServer();
+    machine.ip('address', 'add', `${address}/32`, 'dev', 'eth0');
+    const dispatcher = site.startDispatcher(machine, `--address ${address} --data-plane kernel`);
+    await dispatcher.event('active');
+    const goesOn = await site.converse('sip');
+    await until(() => machine.exec('nft', 'list ruleset').includes(site.server.address));
+    dispatcher.kill('SIGSTOP');
+    await goesOn();
+  });
+
+  test('is ready only while it is the active one, and loses the address of --interface when it hangs', async () => {
+    const site = await Site.start();
+    await site.startSipServer();
+    const [active, standby] = await site.startPair(sip);
+    const [first, second] = site.machines;
+    expect(site.machines.map((machine) => read(machine, '/readyz').status)).toEqual([200, 503]);
+    active.kill('SIGSTOP');
+    await standby.event('active');
+    await until(() => read(second, '/readyz').status === 200 && !hasAddress(first));
+  });
+
   test('whose interface is away is no standby, and takes over once it is back', async () => {
     const site = await Site.start();
     await site.startSipServer();
