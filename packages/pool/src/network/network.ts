@@ -53,20 +53,8 @@ export interface NetworkOptions extends TransportOptions, PathOptions {
   /** Whether environment variables such as RSERPOOL_REGISTRAR and RSERPOOL_CREDENTIAL give the defaults. Default: true. */
   readonly environment?: boolean;
   /**
-   * Where releases give the same program different meanings, '0.1' or '0.2' asks for the meaning of that release, as docs/reference/older-releases.md
-   * lists them. `testPool` follows it too. With '0.1', calls behave as follows.
-   *
-   * - Inputs, results, items and `error.data` are JSON or a single Uint8Array. A Date arrives as a string, NaN as `null`, and a Map as
-   *   `{}`.
-   * - The state is stored as JSON, and `serve` refuses a class whose defaults are not JSON.
-   * - Idle sessions stay at their server until they are closed.
-   * - An `async *` method runs beside the other calls of its session on a copy of the state, and its changes are dropped. Any other method
-   *   that returns a stream makes later calls wait, and its changes count.
-   * - Every server hook gets the stream from `next`. A client with hooks does not queue its calls.
-   * - A handler that ignores `call.signal` may take any time.
-   * - Session tokens, uploads and `parent` still work, except at servers of 0.1.
-   * - If only one side has the option, that side still receives JSON. It refuses a Map, a Set, a BigInt or a nested Uint8Array, with
-   *   'invalid-argument' for an input and 'not-data' for an answer.
+   * Restores the behaviour of an earlier release, for programs that were written against it. docs/reference/older-releases.md lists what
+   * each value changes, including the defaults of other options.
    *
    * Default: RSERPOOL_COMPATIBILITY, or none.
    */

@@ -98,7 +98,6 @@ export interface PoolElementOptions
   /**
    * The limit for a drain, whether `drain()`, an operator or a failed health check has caused it. Sessions that are still open after four
    * fifths of this time are closed, and continue at another server. Default: 10,000, or 5,000 after a failed health check.
-   * With `compatibility: '0.2'`, these three drains always have the default.
    */
   readonly drainTimeoutMs?: number | undefined;
   /** The server's identifier, from 1 to 0xffffffff and unique in its pool. Default: a random number. */
@@ -160,7 +159,7 @@ export interface PoolElementOptions
   readonly maxSessions?: number | undefined;
   /**
    * Whether one client address is limited to about 91 % of `maxSessions`, so that other clients still get in. Default: true, but false if
-   * `maxSessions` is below 10,000 and `compatibility` is not '0.1', so that a single front end can use a small server fully.
+   * `maxSessions` is below 10,000, so that a single front end can use a small server fully.
    */
   readonly reserveSessions?: boolean | undefined;
   /**

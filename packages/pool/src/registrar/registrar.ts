@@ -100,7 +100,7 @@ export interface RegistrarOptions
   readonly peers?: readonly string[] | undefined;
   /**
    * Announces this registrar to servers and clients by multicast, and finds other registrars in the same way; `{}` uses the standard
-   * groups. Unless `compatibility` is '0.1', `asap` and `enrp` then default to 0.0.0.0. Default: off, unless RSERPOOL_ANNOUNCE is `true`.
+   * groups. `asap` and `enrp` then default to 0.0.0.0. Default: off, unless RSERPOOL_ANNOUNCE is `true`.
    */
   readonly announce?: AnnounceOptions | undefined;
   /**

@@ -46,7 +46,7 @@ export interface UnfinishedCall {
 
 /** What `unfinished` returns. Only `method` and `input` are enumerable. */
 export interface ResumableCall extends UnfinishedCall {
-  /** The time since the call began its steps, by this device's clock. Undefined if rserpool 0.4 stored the call, or it has come in a token. */
+  /** The time since the call began its steps, by this device's clock. Undefined if that is unknown, as for a call that has come in a token. */
   readonly ageMs: number | undefined;
   /**
    * Resumes this call with its original idempotency keys, and never starts a new one. Await the result, or iterate a stream, which

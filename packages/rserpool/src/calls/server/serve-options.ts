@@ -37,8 +37,8 @@ export interface ServiceOptions<H = object, Context = never> {
    */
   readonly unwind?: boolean | undefined;
   /**
-   * For a class only: how large a session's state may grow, up to 1,044,480 bytes, which is the limit of an input. Clients before 0.4 keep
-   * the default. Default: 65,012.
+   * For a class only: how large a session's state may grow, up to 1,044,480 bytes, which is the limit of an input.
+   * Default: 65,012.
    */
   readonly maxStateBytes?: number | undefined;
   /**
