@@ -37,6 +37,7 @@ const totalNames = new Map([
   ['parts', 'answers'],
   ['answers', 'pings answered'],
   ['lost', 'pings lost'],
+  ['longest pause', 'longest pause, including painting'],
 ]);
 
 /** The names of totals whose value is 1. */

@@ -21,6 +21,10 @@ export function Pictures({ pictures }: { readonly pictures: ReadonlyMap<string, 
         Colour and letter show which server painted a part; hatched areas are still to come. At a white line,
         another server continued from a cookie: the progress that the first one had left with the client.
       </p>
+      <p>
+        A pause lasts from one server's last answer to the next server's first. Besides the failover, it
+        includes the painting, which is slow on purpose.
+      </p>
     </section>
   );
 }
