@@ -1,8 +1,8 @@
 // Guarantees of docs/rserpool/messages.md that the generated programs of message-programs.ts do not cover.
 import { once } from 'node:events';
 import { until } from '@rserpool/testkit/until';
-import { describe, expect, onTestFinished, test } from 'vitest';
-import { silent } from '../src/index.ts';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { NodeHost, silent } from '../src/index.ts';
 import type { ApplicationMessage, ServedSession, Session } from '../src/index.ts';
 import { never } from '../src/waiting.ts';
 import { echo, newUser, startElement, startRegistrar } from './world.ts';
@@ -20,11 +20,11 @@ async function startPool(commits: boolean) {
     await until(() => accepted.length > 0);
     return accepted.shift() as ServedSession;
   }
-  await startElement([registrar], { ...common, commits, cookies: 'plain', serve });
+  const element = await startElement([registrar], { ...common, commits, cookies: 'plain', serve });
   const user = newUser([registrar], common);
   const session = await user.openSession('TestPool', { commits, retryDelayMs: { min: 1, max: 5 } });
   onTestFinished(() => session.abort());
-  return { session, nextServed };
+  return { element, session, nextServed };
 }
 
 async function read(session: Session | ServedSession): Promise<ApplicationMessage> {
@@ -95,6 +95,22 @@ describe.each([true, false])('with commits: %s', (commits) => {
     session.abort();
     await until(() => expect(events).toEqual(['disconnect', 'failover', 'close']));
   });
+});
+
+test('by default, a drain closes its sessions after four fifths of 10 seconds', async () => {
+  const { element, nextServed } = await startPool(false);
+  const served = await nextServed();
+  const setTimer = vi.spyOn(NodeHost.prototype, 'setTimer');
+  onTestFinished(() => setTimer.mockRestore());
+  const draining = once(served, 'drain');
+  const drained = element.drain();
+  await draining;
+  expect(served.endReason).toBeUndefined();
+  const timers = setTimer.mock.calls.filter(([delayMs]) => delayMs === 8_000);
+  expect(timers).toHaveLength(1);
+  for (const [, onExpiry] of timers) onExpiry();
+  await drained;
+  expect(served.endReason).toBe('closed-by-server');
 });
 
 test('a PoolElement does not listen for SIGTERM', async () => {

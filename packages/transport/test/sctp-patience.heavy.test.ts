@@ -74,7 +74,7 @@ describe.each(['endA', 'endZ'] as const)('%s gives up a silent peer', (side) => 
 
   describe.each([2, 3])('over %i networks', (homes) => {
     test.each([
-      ['default', 'idle', 6_000, 12_000],
+      ['default', 'idle', 6_000, 11_000],
       ['default', 'sending once', 4_400, 4_800],
       ['default', 'sending all the time', 4_400, 4_800],
       ['default', 'closing', 4_400, 4_400],

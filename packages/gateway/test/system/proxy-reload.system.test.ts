@@ -27,6 +27,7 @@ test('SIGHUP replaces the proxy without a failed request, unless its new setting
     { within: ['env', `STATE_DIRECTORY=${folder}`] },
   );
   const { address, metrics } = await proxy.event('ready');
+  expect(address, 'a port alone means loopback').toMatch(/^127\.0\.0\.1:/);
   const url = `http://${String(address)}/`;
   const long = ask(`${url}long`, { agent: false });
   await until(() => expect(held).toBeDefined());
