@@ -1,7 +1,7 @@
 // Guarantees of docs/rserpool/messages.md that the generated programs of message-programs.ts do not cover.
 import { once } from 'node:events';
 import { until } from '@rserpool/testkit/until';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { assert, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { NodeHost, silent } from '../src/index.ts';
 import type { ApplicationMessage, ServedSession, Session } from '../src/index.ts';
 import { never } from '../src/waiting.ts';
@@ -18,7 +18,9 @@ async function startPool(commits: boolean) {
   }
   async function nextServed(): Promise<ServedSession> {
     await until(() => accepted.length > 0);
-    return accepted.shift() as ServedSession;
+    const served = accepted.shift();
+    assert(served);
+    return served;
   }
   const element = await startElement([registrar], { ...common, commits, cookies: 'plain', serve });
   const user = newUser([registrar], common);
@@ -120,9 +122,7 @@ test('a PoolElement does not listen for SIGTERM', async () => {
 });
 
 test('await using closes sessions, clients, servers and registrars', async () => {
-  async function dispose(resource: AsyncDisposable): Promise<void> {
-    await using _resource = resource;
-  }
+  const dispose = (resource: AsyncDisposable) => resource[Symbol.asyncDispose]();
   const registrar = await startRegistrar();
   const element = await startElement([registrar], { serve: echo('') });
   const user = newUser([registrar]);

@@ -177,6 +177,21 @@ test('a dispatcher hands over only when the copy is complete, with its packet co
   expect(second.calls.activity('7')?.packets).toEqual({ client: 42, server: 0 });
 });
 
+test('during its initial synchronisation, a standby takes over only after 1 s of silence', async () => {
+  const pair = new Pair(8);
+  const [first] = pair.halves;
+  pair.network.kill(addresses[1]);
+  await pair.runFor(1_500);
+  for (let count = 0; count < 2_000; count++) first.calls.put({ ...call(String(count)), streams: [] });
+  const second = (pair.halves[1] = pair.start(1));
+  while (second.calls.size === 0) await pair.runFor(1);
+  pair.network.suspend(addresses[0]);
+  await pair.runFor(900);
+  expect(second.serves).toBe(false);
+  await pair.runFor(200);
+  expect(second.serves).toBe(true);
+});
+
 test('one that took over without a copy gets the calls when the other wakes, but not those that it has ended', async () => {
   const pair = new Pair(8);
   const [first] = pair.halves;

@@ -126,7 +126,7 @@ it('each side of a partition offers its own primary, until the network heals', (
   const offers = () =>
     [1, 2].map((side) => {
       const client = new AsapClient(world, `u${side}`, `r${side}`);
-      return client.exchange({ type: 'handle-resolution', poolHandle: realPool });
+      return client.exchange({ type: 'handle-resolution', poolHandle: realPool, subscribe: false });
     });
   const listOf = (...ids: number[]) => [{ elements: ids.map((elementId) => ({ elementId })) }];
   world.clock.runFor(5_000);

@@ -80,18 +80,7 @@ describe.skipIf(lacks(whyNoNetworks()))('paths between machines', { timeout: 180
       const job =
         'cp {} map.ppm && povray +Iscene.pov +Oout.ppm +FP +W64 +H48 -D 2> log && tail -c 9216 out.ppm | cat - map.ppm | cksum';
       const { run } = await jobPair(server, client, folder);
-      const jobs = run(
-        '--multipath',
-        'lia',
-        '-k',
-        '--basefile',
-        'scene.pov',
-        '--transferfile',
-        '{}',
-        job,
-        ':::',
-        ...textures,
-      );
+      const jobs = run('-k', '--basefile', 'scene.pov', '--transferfile', '{}', job, ':::', ...textures);
       onTestFinished(() => jobs.kill('SIGKILL'));
       await vi.waitFor(() => expect(sentBytes(client, 'eth0')).toBeGreaterThan(3e6), whenever);
       // An idle path carries 10 kB. Shares are tested in virtual time: a sender that is short of CPU needs little of a second link.
