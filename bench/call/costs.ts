@@ -4,22 +4,24 @@ import { readFileSync } from 'node:fs';
 import { freePorts } from '@rserpool/testkit';
 import { Subprocess } from '@rserpool/transport/subprocess';
 import { BenchProcess } from '../bench-process.ts';
+import { loopback, onTwoHosts, withoutKoffi } from '../hosts.ts';
+import type { Hosts } from '../hosts.ts';
 import { cpuMsOf, median } from '../measures.ts';
 import type { Round, RoundResult } from './party.ts';
 import { installRivals } from './rivals.ts';
 import { systems } from './systems.ts';
 import type { SystemName } from './systems.ts';
 
-/** A system, or one of ours with the library of release 0.5.0, or with today's entry point `rserpool` and its flags. */
-export type Contender = SystemName | `${SystemName} ${'in 0.5' | 'with flags'}`;
-export const releaseArguments = ['--release=a936db05'];
+/** A system, or one of ours with the library of release 0.6.0, or with today's entry point `rserpool` and its flags. */
+export type Contender = SystemName | `${SystemName} ${'in 0.6' | 'with flags'}`;
+export const releaseArguments = ['--release=8e584990'];
 
 const systemOf = (contender: Contender): SystemName =>
-  contender.replace(/ (in 0\.5|with flags)$/, '') as SystemName;
+  contender.replace(/ (in 0\.6|with flags)$/, '') as SystemName;
 
 function libraryArgumentsOf(contender: Contender): readonly string[] {
   if (contender.endsWith(' with flags')) return ['--flags'];
-  return contender.endsWith(' in 0.5') ? releaseArguments : [];
+  return contender.endsWith(' in 0.6') ? releaseArguments : [];
 }
 
 export interface Comparison {
@@ -27,6 +29,8 @@ export interface Comparison {
   /** Ratios are to the cheapest of these, or else to the first system. */
   readonly baselines: readonly Contender[];
   readonly loads: readonly Omit<Round, 'durationMs'>[];
+  /** The client runs on a second host. Otherwise all processes use loopback. */
+  readonly usesTwoHosts?: true;
   /** The client stands for a browser, whose time the operator does not pay. */
   readonly skipsClient?: true;
   /** Lengthens the rounds for systems that make few calls in a second. */
@@ -49,17 +53,26 @@ interface Subject {
   readonly daemon: Subprocess | undefined;
 }
 
-async function start(contender: Contender, port: number): Promise<Subject> {
+async function start(contender: Contender, port: number, hosts: Hosts): Promise<Subject> {
   const name = systemOf(contender);
   const library = libraryArgumentsOf(contender);
-  const [program, ...args] = systems[name].daemon ?? [];
+  const [program, ...args] = systems[name].daemon?.(hosts.server.address) ?? [];
   const daemon =
     program === undefined
       ? undefined
-      : new Subprocess([program, ...args, '--port', String(port)], { stdout: 'ignore', stderr: 'ignore' });
-  const party = new URL('party.ts', import.meta.url);
-  const server = new BenchProcess(party, [name, 'server', `127.0.0.1:${port}`, ...library]);
-  const client = new BenchProcess(party, [name, 'client', await server.next<string>(), ...library]);
+      : new Subprocess([...hosts.server.within, program, ...args, '--port', String(port)], {
+          stdout: 'ignore',
+          stderr: 'ignore',
+        });
+  const startParty = (role: keyof Hosts, address: string): BenchProcess =>
+    new BenchProcess(
+      new URL('party.ts', import.meta.url),
+      [name, role, address, hosts.client.address, ...library],
+      [withoutKoffi],
+      hosts[role].within,
+    );
+  const server = startParty('server', `${hosts.server.address}:${port}`);
+  const client = startParty('client', await server.next<string>());
   await client.next();
   return { name, server, client, daemon };
 }
@@ -112,7 +125,8 @@ function figuresOf(names: readonly Contender[], baselines: readonly Contender[],
 }
 
 function whyCannotRun(name: SystemName): string | undefined {
-  const { daemon: [program] = [], minNodeMajor = 0 } = systems[name];
+  const { daemon, minNodeMajor = 0 } = systems[name];
+  const [program] = daemon?.(loopback.server.address) ?? [];
   if (Number.parseInt(process.versions.node) < minNodeMajor)
     return `${name} needs Node ${minNodeMajor} or newer, and this is ${process.version}`;
   const isMissing = program !== undefined && spawnSync(program, ['--version']).error !== undefined;
@@ -120,7 +134,17 @@ function whyCannotRun(name: SystemName): string | undefined {
 }
 
 /** The systems take turns in each round. A ratio is the median of the rounds' ratios, so that a slow spell of the machine cancels out. */
-export async function compareCosts(
+export function compareCosts(
+  comparison: Comparison,
+  timing: Timing,
+  print: (result: object) => void,
+): Promise<void> {
+  const compare = (hosts: Hosts): Promise<void> => compareOn(hosts, comparison, timing, print);
+  return comparison.usesTwoHosts ? onTwoHosts(compare) : compare(loopback);
+}
+
+async function compareOn(
+  hosts: Hosts,
   { systems: wanted, baselines, loads, skipsClient, timeFactor = 1, warmUpFactor = 1 }: Comparison,
   { warmUpMs, rounds, roundMs }: Timing,
   print: (result: object) => void,
@@ -133,7 +157,7 @@ export async function compareCosts(
   if (names.length === 0 || loads.length === 0) return;
   if (names.some((name) => systems[systemOf(name)].isRival)) installRivals();
   const ports = await freePorts(names.length);
-  const subjects = await Promise.all(names.map((name, index) => start(name, ports[index] ?? 0)));
+  const subjects = await Promise.all(names.map((name, index) => start(name, ports[index] ?? 0, hosts)));
   for (const load of loads) {
     for (const subject of subjects)
       await costOfCall(subject, { ...load, durationMs: timeFactor * warmUpFactor * warmUpMs });

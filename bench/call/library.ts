@@ -1,5 +1,5 @@
 // The library that a benchmark's process measures: this tree's `rserpool/rpc`. With the argument --flags it is the entry point `rserpool` with
-// all its flags, and with --release=COMMIT that of a release.
+// all its flags, and with --release=COMMIT it comes from a release.
 import { pathToFileURL } from 'node:url';
 import { builtRelease, releases } from '@rserpool/testkit/releases';
 import type * as Main from 'rserpool';
@@ -9,13 +9,14 @@ import type * as Handler from 'rserpool/rpc/handler';
 
 const release = releases.find((commit) => process.argv.includes(`--release=${commit}`));
 const index = release && pathToFileURL((await builtRelease(release)).library);
-const usesFlags = release !== undefined || process.argv.includes('--flags');
+const usesFlags = process.argv.includes('--flags');
 
 function load(
   subpath: '' | '/browser' | '/handler',
   entry = usesFlags ? 'rserpool' : 'rserpool/rpc',
 ): Promise<unknown> {
-  return import(index === undefined ? entry + subpath : new URL(`.${subpath || '/index'}.js`, index).href);
+  const file = `${entry.replace('rserpool', '.')}${subpath || '/index'}.js`;
+  return import(index === undefined ? entry + subpath : new URL(file, index).href);
 }
 
 /** Adds flags to the options, which are the last argument. */

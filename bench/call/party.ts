@@ -1,4 +1,4 @@
-// The server or the client of one system, in a process of its own. Arguments: the system, the role, and the address of what it needs.
+// The server or the client of one system, in a process of its own. Arguments: the system, the role, the address of what it needs, and the client's host.
 import { cpuMs, median } from '../measures.ts';
 import type { Call, Shape } from './shapes.ts';
 import { systems } from './systems.ts';
@@ -36,7 +36,7 @@ async function run(call: Call, { shape, atOnce, count = 1, durationMs }: Round):
   return { calls: tookMs.length, medianMs: median(tookMs.slice(-501)) };
 }
 
-const [name = '', role = '', needed = ''] = process.argv.slice(2);
+const [name = '', role = '', needed = '', clientHost = ''] = process.argv.slice(2);
 const system = systems[name as SystemName];
 
 /** A system that retries a failing call would otherwise keep the benchmark waiting in silence. */
@@ -53,4 +53,4 @@ process.on('message', (request: Round | 'cpu') => {
   else void withTimeout('finish a round', run(call, request)).then((result) => process.send?.(result));
 });
 process.on('disconnect', () => void Promise.resolve(system.stop?.()).then(() => process.exit()));
-process.send?.(role === 'client' ? 'ready' : await withTimeout('start', system.serve(needed)));
+process.send?.(role === 'client' ? 'ready' : await withTimeout('start', system.serve(needed, clientHost)));

@@ -20,9 +20,9 @@ function brokerOf(nodeID: string, urls: readonly string[]): ServiceBroker {
 
 /** Over its own TCP transporter, without a broker in between. */
 const moleculer: System = {
-  async serve(address) {
+  async serve(address, clientHost) {
     const [port = 0] = await freePorts(1);
-    const urls = [`${address}/server`, `127.0.0.1:${port}/client`];
+    const urls = [`${address}/server`, `${clientHost}:${port}/client`];
     const broker = brokerOf('server', urls);
     broker.createService({
       name: 'shop',
@@ -53,19 +53,19 @@ const method = {
 const definition: ServiceDefinition = { answer: method };
 
 const grpc: System = {
-  async serve() {
+  async serve(address) {
     const server = new Server();
     const handle: UntypedHandleCall = (
       call: { request: Request },
       respond: (error: null, value: unknown) => void,
     ) => respond(null, answer(call.request));
     server.addService(definition, { answer: handle });
-    const port = await new Promise<number>((resolve, reject) =>
-      server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, bound) =>
+    await new Promise<number>((resolve, reject) =>
+      server.bindAsync(address, ServerCredentials.createInsecure(), (error, bound) =>
         error === null ? resolve(bound) : reject(error),
       ),
     );
-    return `127.0.0.1:${port}`;
+    return address;
   },
   connect(address) {
     const Shop = makeGenericClientConstructor(definition, 'shop');
@@ -84,7 +84,7 @@ const json = JSONCodec();
 
 /** Every message passes through nats-server. */
 const nats: System = {
-  daemon: ['nats-server', '--addr', '127.0.0.1'],
+  daemon: (host) => ['nats-server', '--addr', host],
   async serve(address) {
     const connection = await connectToNats({ servers: address, waitOnFirstConnect: true });
     connection.subscribe('shop.answer', {

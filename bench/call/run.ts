@@ -2,8 +2,8 @@
 //   npm run build && npx tsx bench/call/run.ts [PART...] [--short] [--sessions 1000000]
 // The parts are the comparisons below, and `download`, `upload`, `sessions` and `overload`.
 // `--only REGEXP` chooses the systems of the comparisons, and `--loads REGEXP` their lines, such as 'tiny, 20'.
-// `--against-release` compares each of our systems with itself in release 0.5.0, which is built from git, instead of with the peers.
-// `--against-flags` compares each with itself on the entry point `rserpool`, with `strict`, `unwind` and `strictHooks`. Releases get these too.
+// `--against-release` compares each of our systems with itself in release 0.6.0, which is built from git, instead of with the peers.
+// `--against-flags` compares each with itself on the entry point `rserpool`, with `strict`, `unwind` and `strictHooks`.
 // NATS and Redis need Debian's nats-server and redis-server. Except with --short, `web`, `request` and `steps` install their peers with npm
 // and micromamba. Most of those need Node 22.
 import { parseArgs } from 'node:util';
@@ -54,7 +54,8 @@ const comparisons: Record<string, Part> = {
   payloads: {
     ours: ['default', 'tcp', 'tls'],
     peers: ['moleculer', 'grpc', 'nats'],
-    baselines: ['moleculer', 'grpc'],
+    baselines: ['moleculer'],
+    usesTwoHosts: true,
     loads: [
       ...loadsOf('tiny', 20, 1),
       ...loadsOf('list 2 kB', 20, 1),
@@ -128,7 +129,7 @@ for (const [part, { ours, peers = [], ...rest }] of Object.entries(comparisons))
         {
           ...rest,
           loads,
-          systems: [`${name} ${values['against-release'] ? 'in 0.5' : 'with flags'}`, name],
+          systems: [`${name} ${values['against-release'] ? 'in 0.6' : 'with flags'}`, name],
           baselines: [],
         },
         timing,

@@ -1,6 +1,6 @@
 // What the calls of the benchmark carry.
 export const key = 'ab'.repeat(32);
-export const redisServer = ['redis-server', '--bind', '127.0.0.1', '--save', ''];
+export const redisServer = (host: string): string[] => ['redis-server', '--bind', host, '--save', ''];
 
 export const products = (count: number): { cents: number }[] =>
   Array.from({ length: count }, (_, id) => ({
@@ -97,7 +97,7 @@ export function withStateAlong(call: (request: Request) => Promise<unknown>): Ca
 /** A service that gives these answers, and how to call it. */
 export interface System {
   /** A program that it needs, with its arguments except `--port`. */
-  readonly daemon?: readonly string[];
+  readonly daemon?: (host: string) => readonly string[];
   /** It needs what `installRivals` brings. */
   readonly isRival?: true;
   /** It is skipped on an older Node. */
@@ -105,6 +105,6 @@ export interface System {
   /** Ends the processes that `serve` has started. */
   stop?: () => Promise<void>;
   /** @param address of the daemon, or else a free one @returns where clients connect to */
-  serve(address: string): Promise<string>;
+  serve(address: string, clientHost: string): Promise<string>;
   connect(address: string): Promise<Call>;
 }

@@ -22,8 +22,14 @@ async function servePools(
   pools: Record<string, object>,
   network: Network,
   options: object = {},
+  host = '127.0.0.1',
 ): Promise<string> {
-  const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', ...network });
+  const registrar = await Registrar.start({
+    asap: `${host}:0`,
+    enrp: '127.0.0.1:0',
+    log: () => undefined,
+    ...network,
+  });
   for (const [pool, handlers] of Object.entries({ ...states, ...pools })) {
     await serve<object>(pool, handlers, {
       methods: ['answer' in handlers ? 'answer' : 'change'],
@@ -45,7 +51,7 @@ type Pool = PoolOf<new () => Changing>;
 /** @param inPool gives the call of a visitor who has a state in that pool */
 function rserpool(network: Network, inPool: (pool: Pool) => Call = inSession): System {
   return {
-    serve: () => servePools({ plain: { answer } }, network),
+    serve: (address) => servePools({ plain: { answer } }, network, {}, address.split(':')[0]),
     connect(address) {
       const options = { registrars: [address], ...network };
       const plain = connect<{ answer: typeof answer }>('plain', options);

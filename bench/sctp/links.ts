@@ -9,7 +9,8 @@ import { jobPair } from '../../packages/pool/test/system/job-pair.ts';
 import type { JobPair } from '../../packages/pool/test/system/job-pair.ts';
 import { Lan, whyNoNetworks } from '@rserpool/testkit/lan';
 import type { Machine } from '@rserpool/testkit/lan';
-import { addSecondNetwork, secondAddressOf, within } from '@rserpool/testkit/two-networks';
+import { addSecondNetwork, secondAddressOf } from '@rserpool/testkit/two-networks';
+import { withoutKoffi } from '../hosts.ts';
 import { cpuMsOf } from '../measures.ts';
 import type { LoadAddress, Usage } from './load-peer.ts';
 import { LoadProcess } from './peer-pair.ts';
@@ -40,22 +41,25 @@ export function measureLinks(): Promise<void> {
   });
 }
 
-/** The CPU time of both sides for a GiB from file to file, over a link with an MTU of 1,500. */
+/** The CPU time of both sides for a GiB from file to file, over a link with an MTU of 1,500. Like `run`, the copy computes SHA-256 on both sides. */
 export function measureFile(): Promise<void> {
   return withMachines(async ({ server, client, folder }) => {
+    process.env['NODE_OPTIONS'] = withoutKoffi;
     const { cpuMs } = await transferFile(await jobPair(server, client, folder), folder, 2 ** 30, 'lia');
+    delete process.env['NODE_OPTIONS'];
     const beforeMs = childrenCpuMs();
-    const receive = `const server = net.createServer((from) => { from.pipe(fs.createWriteStream('${folder}/copy')); server.close(); }).listen(5001, console.log)`;
+    const hashed = `const hash = require('node:crypto').createHash('sha256'); const hashed = (from) => from.on('data', (data) => hash.update(data));`;
+    const receive = `${hashed} const server = net.createServer((from) => { hashed(from).pipe(fs.createWriteStream('${folder}/copy')); server.close(); }).listen(5001, console.log)`;
     const receiver = await started(server.start(process.execPath, '-e', receive));
     client.exec(
       process.execPath,
       '-e',
-      `fs.createReadStream('${folder}/data').pipe(net.connect(5001, '${server.address}'))`,
+      `${hashed} hashed(fs.createReadStream('${folder}/data')).pipe(net.connect(5001, '${server.address}'))`,
     );
     await once(receiver, 'exit');
     const tcpCpuMs = childrenCpuMs() - beforeMs;
     report('file', { cpuMs, tcpCpuMs });
-    reportFigure('1 GiB through run: CPU, times a TCP copy', cpuMs / tcpCpuMs, '<= 3');
+    reportFigure('1 GiB through run: CPU, times a TCP copy that hashes', cpuMs / tcpCpuMs, '<= 3');
   });
 }
 
@@ -76,8 +80,8 @@ async function withMachines(measure: (setting: Setting) => Promise<void>): Promi
 }
 
 async function ourMbitPerSecond({ server, client }: Setting): Promise<number> {
-  const receiver = new LoadProcess('sctp-all-networks', within(server));
-  const sender = new LoadProcess('sctp-all-networks', within(client));
+  const receiver = new LoadProcess('sctp-all-networks', server);
+  const sender = new LoadProcess('sctp-all-networks', client);
   const ports = await receiver.tell<LoadAddress>({ do: 'listen' });
   await sender.tell({ do: 'connect', to: { ...ports, addresses: [server.address] } });
   const count = linkBytes / messageBytes;

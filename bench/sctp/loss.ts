@@ -1,4 +1,5 @@
 import { BenchProcess } from '../bench-process.ts';
+import { loopback } from '../hosts.ts';
 import { median } from '../measures.ts';
 import type { LoadAddress } from './load-peer.ts';
 import { nodePair, usrsctpPair } from './peer-pair.ts';
@@ -20,10 +21,12 @@ export async function measureLoss(isShort: boolean): Promise<void> {
   const ours: number[] = [];
   const theirs: number[] = [];
   for (let seed = 1; seed <= (isShort ? 1 : 10); seed += 1) {
-    ours.push(await measureOne(seed, messages, (detour) => nodePair('sctp', detour)));
+    ours.push(await measureOne(seed, messages, (detour) => nodePair('sctp', loopback, detour)));
     if (typeof usrsctp === 'string') continue;
     const { program } = usrsctp;
-    theirs.push(await measureOne(seed, messages, (detour) => usrsctpPair(program, usrsctpOptions, detour)));
+    theirs.push(
+      await measureOne(seed, messages, (detour) => usrsctpPair(program, usrsctpOptions, loopback, detour)),
+    );
   }
   if (theirs.length > 0)
     reportFigure('2 % loss, RTT 20 ms: rate, times usrsctp', median(ours) / median(theirs), '>= 1');

@@ -1,14 +1,17 @@
 import { freePorts } from '@rserpool/testkit';
 import { BenchProcess } from '../bench-process.ts';
+import { loopback, withoutKoffi } from '../hosts.ts';
+import type { Hosts } from '../hosts.ts';
 import { UsrsctpPeer } from '../../packages/sctp/test/usrsctp/usrsctp-peer.ts';
 import type { LoadAddress, Usage } from './load-peer.ts';
 import type { Order } from './orders.ts';
 
 /** One end of the load. */
 export class LoadProcess extends BenchProcess {
-  /** @param kind sctp, socket or tcp */
-  constructor(kind: string, within: readonly string[] = []) {
-    super(new URL('./peer-process.ts', import.meta.url), [kind], [], within);
+  /** @param kind as in peer-process.ts */
+  constructor(kind: string, { address, within } = loopback.server) {
+    const options = kind === 'socket' ? [withoutKoffi] : [];
+    super(new URL('./peer-process.ts', import.meta.url), [kind, address], options, within);
   }
 
   tell<Answer>(order: Order): Promise<Answer> {
@@ -36,12 +39,12 @@ const longestRunMs = 300_000;
 
 const direct: Detour = (address) => Promise.resolve(address);
 
-/** Ours, or TCP. @param kind sctp, socket or tcp */
-export async function nodePair(kind: string, detour = direct): Promise<PeerPair> {
-  const receiver = new LoadProcess(kind);
-  const sender = new LoadProcess(kind);
+/** Ours, or TCP. @param kind as in peer-process.ts */
+export async function nodePair(kind: string, hosts: Hosts, detour = direct): Promise<PeerPair> {
+  const receiver = new LoadProcess(kind, hosts.server);
+  const sender = new LoadProcess(kind, hosts.client);
   const address = await receiver.tell<LoadAddress>({ do: 'listen' });
-  await sender.tell({ do: 'connect', to: await detour(address) });
+  await sender.tell({ do: 'connect', to: await detour({ ...address, addresses: [hosts.server.address] }) });
   return {
     run: async (count, messageBytes) => {
       const [received, sent] = await Promise.all([
@@ -60,18 +63,22 @@ export async function nodePair(kind: string, detour = direct): Promise<PeerPair>
 /** usrsctp on both sides. @param options further ones of usrsctp-peer.c for both */
 export async function usrsctpPair(
   program: string,
-  options: readonly string[] = [],
+  options: readonly string[],
+  hosts: Hosts,
   detour = direct,
 ): Promise<PeerPair> {
   const [receiverUdpPort = 0, senderUdpPort = 0] = await freePorts(2);
   const port = 5_001;
-  const start = (udpPort: number): Promise<UsrsctpPeer> =>
-    UsrsctpPeer.start(program, [
-      ...['--port', `${port}`, '--udp-port', `${udpPort}`, '--address', '127.0.0.1', '--listen', ...options],
-    ]);
-  const [receiver, sender] = [await start(receiverUdpPort), await start(senderUdpPort)];
+  const start = (udpPort: number, { address, within }: Hosts['server']): Promise<UsrsctpPeer> =>
+    UsrsctpPeer.start(
+      program,
+      ['--port', `${port}`, '--udp-port', `${udpPort}`, '--address', address, '--listen', ...options],
+      within,
+    );
+  const receiver = await start(receiverUdpPort, hosts.server);
+  const sender = await start(senderUdpPort, hosts.client);
   const { udpPort } = await detour({ port, udpPort: receiverUdpPort });
-  await sender.ask(`connect 127.0.0.1 ${port} ${udpPort}`, 'up');
+  await sender.ask(`connect ${hosts.server.address} ${port} ${udpPort}`, 'up');
   return {
     run: async (count, messageBytes) => {
       await receiver.ask(`expect ${count}`, 'expecting');

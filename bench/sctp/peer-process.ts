@@ -1,5 +1,5 @@
 // One end of the load in its own process, which obeys its parent.
-//   argument: the kind of peer: sctp, sctp-portable, sctp-all-networks, socket or tcp
+//   arguments: the kind of peer (sctp, sctp-all-networks, socket, socket-koffi or tcp), and its host's address
 import { cpuMs } from '../measures.ts';
 import { SctpPeer } from './sctp-peer.ts';
 import { SocketPeer } from './socket-peer.ts';
@@ -8,13 +8,12 @@ import { MessageCount } from './load-peer.ts';
 import type { LoadAddress, LoadPeer, Usage } from './load-peer.ts';
 import type { Order } from './orders.ts';
 
-const [kind = ''] = process.argv.slice(2);
-if (kind === 'sctp-portable') process.env['RSERPOOL_UDP_OFFLOAD'] = '0';
+const [kind = '', host = ''] = process.argv.slice(2);
 const linkOptions = { 'sctp-all-networks': { addresses: ['0.0.0.0'] } }[kind] ?? {
   mtuBytes: 1_500,
 };
 const manyPeer = kind.startsWith('sctp') ? new SctpPeer(linkOptions) : undefined;
-const peer: LoadPeer = manyPeer ?? (kind === 'socket' ? new SocketPeer() : new TcpPeer());
+const peer: LoadPeer = manyPeer ?? (kind === 'tcp' ? new TcpPeer(host) : new SocketPeer(host));
 const received = new MessageCount();
 peer.onMessages((count) => received.add(count));
 

@@ -1,4 +1,4 @@
-// Our SCTP stack over UDP on loopback compared with usrsctp and bare TCP, in turns in the same run. Each side has its own process.
+// Our SCTP stack over UDP compared with usrsctp and bare TCP, in turns in the same run. Each side has its own process.
 //   npx tsc -b packages && npx tsx bench/sctp/run.ts [--short] [PART...]
 // Without parts it runs those that have targets, but not the long `grid`. BENCH_SEEDS sets the seeds of `multipath` and `grid` (10).
 import { measureAssociations } from './associations.ts';

@@ -5,20 +5,22 @@ import { acknowledged } from './sctp-peer.ts';
 
 /** Our stack as applications use it: promises and async iteration. */
 export class SocketPeer implements LoadPeer {
+  readonly #host: string;
   #association: SocketAssociation | undefined;
   #onMessages: (count: number) => void = () => undefined;
 
+  constructor(host: string) {
+    this.#host = host;
+  }
+
   async listen(): Promise<LoadAddress> {
-    const socket = await SctpSocket.bind({ addresses: ['127.0.0.1'], udpPort: 0 });
+    const socket = await SctpSocket.bind({ addresses: [this.#host], udpPort: 0 });
     void this.#accept(socket);
     return { port: socket.port, udpPort: socket.udpPort };
   }
 
-  async connect({ port, udpPort }: LoadAddress): Promise<void> {
-    this.#association = await SctpSocket.connect(
-      { host: '127.0.0.1', port, udpPort },
-      { addresses: ['127.0.0.1'] },
-    );
+  async connect({ port, udpPort, addresses: [host] = ['127.0.0.1'] }: LoadAddress): Promise<void> {
+    this.#association = await SctpSocket.connect({ host, port, udpPort }, { addresses: [this.#host] });
   }
 
   onMessages(callback: (count: number) => void): void {

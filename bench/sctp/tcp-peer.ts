@@ -10,13 +10,18 @@ const lastFlag = 0x8000_0000;
 
 /** A ceiling: TCP through Node with a length in front of each message, written in batches of 64 KiB, parsed without copying. */
 export class TcpPeer implements LoadPeer {
+  readonly #host: string;
   #socket: Socket | undefined;
   #onMessages: (count: number) => void = () => undefined;
+
+  constructor(host: string) {
+    this.#host = host;
+  }
 
   async listen(): Promise<LoadAddress> {
     const server = createServer((socket) => void socket.on('data', this.#parser(socket))).listen(
       0,
-      '127.0.0.1',
+      this.#host,
     );
     await once(server, 'listening');
     return { port: (server.address() as AddressInfo).port, udpPort: 0 };
@@ -79,8 +84,8 @@ export class TcpPeer implements LoadPeer {
   }
 }
 
-async function open({ port }: LoadAddress): Promise<Socket> {
-  const socket = connect(port, '127.0.0.1').setNoDelay(true);
+async function open({ port, addresses: [host] = ['127.0.0.1'] }: LoadAddress): Promise<Socket> {
+  const socket = connect(port, host).setNoDelay(true);
   await once(socket, 'connect');
   return socket;
 }

@@ -11,16 +11,20 @@ export class UsrsctpPeer {
   readonly #child: Subprocess;
 
   /** Resolves when it listens. @param options of the command line */
-  static async start(program: string, options: readonly string[]): Promise<UsrsctpPeer> {
-    const peer = new UsrsctpPeer(program, options);
+  static async start(
+    program: string,
+    options: readonly string[],
+    within: readonly string[] = [],
+  ): Promise<UsrsctpPeer> {
+    const peer = new UsrsctpPeer([...within, program, ...options]);
     const { rawSocket } = await peer.next('ready');
     if (rawSocket === false) return peer;
     peer.kill();
     throw new Error('usrsctp may open raw sockets: nothing would show that it speaks over UDP');
   }
 
-  private constructor(program: string, options: readonly string[]) {
-    this.#child = new Subprocess([program, ...options], { stderr: 'inherit' });
+  private constructor(command: readonly string[]) {
+    this.#child = new Subprocess(command, { stderr: 'inherit' });
   }
 
   get pid(): number {
