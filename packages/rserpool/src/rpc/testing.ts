@@ -5,8 +5,8 @@ import type {
   Checked,
   CheckedOptions,
   ContextOf,
+  ServedApi,
   StrictlyChecked,
-  WithSchemaInputs,
 } from '../calls/server/serve-types.ts';
 import { startServer } from '../calls/server/serve.ts';
 import { startTestPool } from '../calls/test-pool.ts';
@@ -19,10 +19,14 @@ import type { WithoutDroppedOptions } from './options.ts';
 import { serveChecks, setupOf } from './serve.ts';
 import type { ServeOptions } from './serve.ts';
 
-export type { TestControls, WithSchemaInputs };
+export type { TestControls };
 
-/** Lets a test pass what a schema accepts, such as an input without a field that has a default. */
-type SchemaClient<H, Schemas> = unknown extends Schemas ? unknown : Pool<WithSchemaInputs<H, Schemas>>;
+/** What the option `schemaTypes` adds to the client's type. The first branch is for options of the type `any`. */
+type SchemaClient<H, Options, Schemas> = 0 extends 1 & Options
+  ? unknown
+  : [Options] extends [{ readonly schemaTypes: true }]
+    ? Pool<ServedApi<H, Options, Schemas>>
+    : unknown;
 
 /** Options of {@link testPool}, which include those of `serve`. */
 export interface TestPoolOptions<H = object, Context = never> extends ServeOptions<H, Context> {
@@ -31,6 +35,11 @@ export interface TestPoolOptions<H = object, Context = never> extends ServeOptio
    * the handler starts again each time. Default false.
    */
   readonly interruptSteps?: boolean | undefined;
+  /**
+   * Gives the client's methods the input types of the schemas in `inputs`, as `connect<typeof server>` does. A test can then leave out a
+   * field that has a default. It affects only types. Default false: the methods have the parameter types of the handlers.
+   */
+  readonly schemaTypes?: boolean | undefined;
   /** Options for the `connect` of the returned client. */
   readonly client?: ConnectOptions | undefined;
 }
@@ -40,6 +49,7 @@ type AnyTestPoolOptions = TestPoolOptions<object, unknown>;
 const testPoolChecks: Checks<AnyTestPoolOptions> = {
   ...serveChecks,
   interruptSteps: flag,
+  schemaTypes: flag,
   client: plainObject,
 };
 
@@ -77,7 +87,7 @@ export async function testPool<H extends object, Options = unknown, Schemas = un
   options: CheckedOptions<TestPoolOptions<H, ContextOf<H>>, H, Options, Schemas, Exact> &
     StrictlyChecked<Exact, Options> &
     WithoutDroppedOptions,
-): Promise<SchemaClient<H, Schemas> & Pool<H> & TestControls> {
+): Promise<SchemaClient<H, Options, Schemas> & Pool<H> & TestControls> {
   const {
     interruptSteps = false,
     client,
@@ -90,7 +100,8 @@ export async function testPool<H extends object, Options = unknown, Schemas = un
       serve: (pool, defaults, registrars) =>
         startServer(pool, handlers, { ...setupOf({ ...defaults, ...given, registrars }), testing }),
       connect: (pool, defaults, registrars) =>
-        connect<H>(pool, { ...defaults, ...client, registrars }) as SchemaClient<H, Schemas> & Pool<H>,
+        connect<H>(pool, { ...defaults, ...client, registrars }) as SchemaClient<H, Options, Schemas> &
+          Pool<H>,
     },
   );
 }

@@ -100,7 +100,13 @@ describe.each([false, true])('testPool with interruptSteps: %s', (interruptSteps
       }
     }
     const inputs = { signUp: schema(taken) };
-    await using pool = await testPool(Account, { methods: ['signUp'], inputs, interruptSteps, log: silent });
+    await using pool = await testPool(Account, {
+      methods: ['signUp'],
+      inputs,
+      schemaTypes: true,
+      interruptSteps,
+      log: silent,
+    });
     return await pool.session().signUp(name);
   }
 

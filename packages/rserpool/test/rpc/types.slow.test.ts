@@ -62,12 +62,15 @@ export class Order {
   place(input: { sku: string; count: number }) { return input.count; }
 }
 const place = z.object({ sku: z.string(), count: z.number().default(1) });
-export const orders = await testPool(Order, { methods: ['place'], inputs: { place } });
-export const desk = await testPool(new Order(), { methods: ['place'], inputs: { place } });
+export const orders = await testPool(Order, { methods: ['place'], inputs: { place }, schemaTypes: true });
+export const desk = await testPool(new Order(), { methods: ['place'], inputs: { place }, schemaTypes: true });
 (await orders.session().place({ sku: 'tea' })) satisfies number;
 (await desk.place({ sku: 'tea' })) satisfies number;
 orders satisfies Pool<typeof Order>;
-orders.session() satisfies ReturnType<Pool<typeof Order>['session']>;
+const plain = (await testPool(Order, { methods: ['place'], inputs: { place } })).session();
+export const fake: Pick<typeof plain, 'place'> = { place: async (input) => input.count + 1 };
+// @ts-expect-error without the option, it has the handler's type
+plain.place({ sku: 'tea' });
 // @ts-expect-error the schema needs it too
 orders.session().place({ count: 1 });
 

@@ -127,15 +127,6 @@ type Offered<S, Names, Schemas> = {
     ? (input: K extends Names ? Nameless<InputOf<Schemas, K, A[0]>> : never) => Nameless<R>
     : never;
 };
-/** The handlers, whose methods also take the inputs of their schemas. */
-export type WithSchemaInputs<H, Schemas> = H extends new () => infer S
-  ? new () => MethodsWithSchemaInputs<S, Schemas>
-  : MethodsWithSchemaInputs<H, Schemas>;
-type MethodsWithSchemaInputs<S, Schemas> = {
-  [K in keyof S]: S[K] extends (...args: infer A) => infer R
-    ? (input: A[0] | Nameless<InputOf<Schemas, K, A[0]>>) => R
-    : S[K];
-};
 /** In `add(sku: string, count: number)`, `count` would be the Call. */
 type IsCallable<F> = F extends AnyFunction
   ? Parameters<F> extends [unknown, infer Second, ...unknown[]]
