@@ -30,7 +30,7 @@ export function hasIgnoredRegistrarVariable(
 }
 
 export function ignoredRegistrarText(command: string): string {
-  return `'${command}' does not read RSERPOOL_REGISTRAR, which has the port for clients. Pass the registrar's host or ENRP address: rserpool ${command} HOST`;
+  return `'${command}' does not read RSERPOOL_REGISTRAR, and has asked this machine. Pass the registrar's host or ENRP address: rserpool ${command} HOST`;
 }
 
 function rootOf(command: Command): Command {

@@ -5,6 +5,14 @@ import { variableName } from './variables.ts';
 /** `rserpool run` sets this for its jobs, and a job can run the command again, which reads RSERPOOL_JOBS. */
 const jobVariable = variableName('job');
 
+/** Natural names that are more than a typo away from ours. */
+const synonyms: ReadonlyMap<string, string> = new Map([
+  ['REGISTRY', 'registrar'],
+  ['REGISTER', 'registrar'],
+  ['STATE_KEY', 'key'],
+  ['TLS_CERT', 'tls-certificate'],
+]);
+
 /**
  * Warns about each variable that looks like a misspelling of one that this process would read, and that is not set.
  * @param wanted as on the command line: `tls-key`
@@ -25,7 +33,7 @@ export function warnAboutMisspeltVariables(wanted: readonly string[], known: rea
 function meantVariable(variable: string, wanted: readonly string[]): string | undefined {
   const [, prefix = '', rest = ''] = /^(rser_pool|r[a-z]{6,8})_(\w+)$/i.exec(variable) ?? [];
   if (prefix === '' || meantName(prefix, ['rserpool']) === undefined) return undefined;
-  const name = meantName(rest, wanted);
+  const name = meantName(synonyms.get(rest) ?? rest, wanted);
   return name && variableName(name);
 }
 

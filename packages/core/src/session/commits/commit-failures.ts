@@ -27,7 +27,7 @@ export const consequencesOf: Readonly<Record<LinkEnd, Consequences>> = {
 /** What keeps a session from making progress, for errors and warnings. */
 export const commitProblems = {
   notAgreed:
-    "the last server has not agreed to 'commits'; set 'commits: true' in PoolElement.register at all servers of the pool, or open the session without it (RSPLIB and releases before 0.7 have no commits)",
+    "the last server has not agreed to 'commits'; set 'commits: true' in PoolElement.register at all servers of the pool, or open the session without it (RSPLIB and releases before 0.7 have no commits); if the pool serves RPC, use 'connect' instead of 'openSession'",
   noWelcome:
     "the last server is silent, and has not agreed to 'commits'; it is either blocked, or runs RSPLIB or a release before 0.7, which need a session without that option",
   closedEarly:

@@ -109,7 +109,7 @@ export class TestChecks {
     const position =
       lastStep === undefined || label.endsWith(lastStep.label) ? '' : `, after ${lastStep.label}`;
     if (this.#inputs.size > 1)
-      return `the input schema is not deterministic: it returned another value, and a replay ${what}${position}. ${schemaAdvice}`;
+      return `the input schema is not deterministic: it returned two different values for one input. That is probably why a replay ${what}${position}. ${schemaAdvice}`;
     return `the handler is not deterministic: a replay ${what}${position}. Put I/O, time and random numbers into steps, and do not change fields or variables inside a step. Steps cannot be nested.`;
   }
 
