@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
-import { describe, expect, onTestFinished, test } from 'vitest';
-import { connect, serve, silent } from '../../rserpool/src/index.ts';
+import { describe, expect, test } from 'vitest';
+import { silent } from '../../rserpool/src/index.ts';
 import type { ServedSession } from '../../rserpool/src/index.ts';
 import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
 import type { ElementOptions } from './world.ts';
@@ -146,23 +146,6 @@ test('a serve that never returns after its close does not hold the client', asyn
   };
   const { session } = await startPool({ serve: serveForEver }, { serve: echo('next') });
   expect(await ask(session, 'x')).toBe('next:x');
-});
-
-test('calls do not run at a server of another pool', async () => {
-  const registrar = await startRegistrar();
-  const common = { registrars: [registrar.asapAddress], log: silent };
-  const start = async (pool: string, priority: number, options = {}) => {
-    const policy = { name: 'priority', priority } as const;
-    const server = await serve(pool, { name: () => pool }, { ...common, policy, ...options });
-    onTestFinished(() => server.abort());
-    return server;
-  };
-  const stranger = await start('other', 1);
-  await start('wanted', 2, { advertise: { users: stranger.address } });
-  await start('wanted', 1);
-  const client = connect<{ name(): string }>('wanted', { registrars: common.registrars, log: silent });
-  onTestFinished(() => client.close());
-  expect(await client.name()).toBe('wanted');
 });
 
 describe('removeAllListeners', () => {

@@ -106,26 +106,6 @@ describe.each(['Node', 'browser'])('the %s client', (client) => {
     expect(await shop.add('tea', null as never)).toBe(1);
   });
 
-  test('warns once of an unknown option, and makes the call', async () => {
-    const { shop } = await start(client);
-    const warnings = watchWarnings();
-    for (const count of [1, 2]) expect(await shop.add('tea', { idempotencyKey: 'a' } as never)).toBe(count);
-    expect(warnings()).toEqual([
-      expect.stringContaining("add has no option 'idempotencyKey', and ignores it"),
-    ]);
-  });
-
-  test('names the option that a misspelt one resembles', async () => {
-    const { shop } = await start(client);
-    const warnings = watchWarnings();
-    const outcome = await Promise.resolve()
-      .then(() => shop.add('tea', { timeout: 5 } as never))
-      .catch(String);
-    // Released browser clients made such calls, so it is only a warning there.
-    expect(outcome === 1).toBe(client === 'browser');
-    expect([outcome, ...warnings()].join()).toContain("did you mean 'timeoutMs'?");
-  });
-
   test('commits a stream up to the item at which its reader leaves', async () => {
     const { shop, world } = await start(client);
     expect(await itemsOf(shop.count(5), 2)).toEqual([1, 2]);

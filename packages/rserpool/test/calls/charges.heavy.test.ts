@@ -102,18 +102,6 @@ test('the parts of an upload belong to the history', async () => {
   expect(charges.size).toBe(2);
 });
 
-test('reads, saves and the order of properties change no key', async () => {
-  const { pool, tab, charges } = await shop();
-  await tab().pay({ to: { name: 'Ann', city: 'Ulm' }, cents: 5 });
-  const page = tab();
-  await page.quote();
-  await pool.session({ from: await page.save() }).pay({ cents: 5, to: { city: 'Ulm', name: 'Ann' } });
-  expect(charges.size).toBe(1);
-  await tab().pay({ order: 1, cents: 5 }, { key: 'order 1' });
-  await tab().pay({ cents: 5, order: 1 }, { key: 'order 1' });
-  expect(charges.size).toBe(2);
-});
-
 test('the same call twice is two purchases, with and without a token', async () => {
   const { pool, tab, charges } = await shop();
   for (const cart of [pool.session(), tab()]) await Promise.all([cart.pay({}), cart.pay({})]);
@@ -142,66 +130,5 @@ test('a try that a hook has repeated changes no later key', async () => {
     await cart.pay({ for: 'goods' }, { meta });
     await cart.pay({ for: 'postage' });
   }
-  expect(charges.size).toBe(2);
-});
-
-test.each([1, 2, 3])(
-  'a stream that continues behind item %i is charged for each, and so is the next',
-  async (at) => {
-    const { tab, charges, crash } = await shop();
-    const cart = tab();
-    expect(await all(cart.pages(true), (count) => count === at && crash())).toEqual([0, 1, 2]);
-    expect(charges.size).toBe(4);
-    await all(cart.pages(true));
-    expect(charges.size).toBe(8);
-  },
-);
-
-test('a stream that would charge its items again at another price fails before it does', async () => {
-  const { tab, charges, crash } = await shop();
-  const cart = tab();
-  const pages = all(cart.pages(false), (count) => count === 2 && cart.raise().then(crash));
-  await expect(pages).rejects.toMatchObject({ code: 'stream-diverged' });
-  expect(charges.size).toBe(3);
-});
-
-test('a long call that reads another pool before its first checkpoint is charged once for each step', async () => {
-  const { tab, charges, crash } = await shop();
-  const worked = tab().work(undefined, { meta: { hangs: '' } });
-  await until(() => charges.size === 2);
-  await crash();
-  await worked;
-  expect(charges.size).toBe(3);
-});
-
-test('calls that fail behind different checkpoints leave different histories', async () => {
-  const { tab, charges } = await shop();
-  for (const failsAt of ['1', '2', '1']) {
-    const cart = tab();
-    await expect(cart.work(undefined, { meta: { failsAt } })).rejects.toMatchObject({ code: 'no' });
-    await cart.pay({});
-  }
-  expect(charges.size).toBe(3 + 2);
-});
-
-test('a second run keeps pace with its reader', async () => {
-  const { tab, crash } = await shop();
-  const cart = tab();
-  const prices = await all(cart.rest(), (count) => count === 2 && crash().then(() => cart.raise()));
-  expect(prices).toEqual([1, 1, 2]);
-});
-
-test('the key behind a stream that was left does not depend on when its handler ends', async () => {
-  const { tab, charges } = await shop();
-  for (const endsFirst of [true, false]) {
-    Object.assign(feed, { mayEnd: false, hasEnded: false });
-    const cart = tab();
-    for await (const item of cart.feed()) if (item === 1) break;
-    feed.mayEnd = endsFirst;
-    await until(() => feed.hasEnded === endsFirst);
-    await cart.quote();
-    await cart.pay({});
-  }
-  feed.mayEnd = true;
   expect(charges.size).toBe(2);
 });

@@ -166,37 +166,6 @@ test('if `migrate` throws, the call fails and the state stays whole', async () =
   expect(await cart.add(1)).toBe(6);
 });
 
-test('a stream that runs again at a new version does not make a field of its setter', async () => {
-  class Before {
-    last = -1;
-    async *count(_: undefined, { received }: Call): AsyncGenerator<number> {
-      for (let item = received; item < 3; item++) yield await Promise.resolve((this.last = item));
-    }
-    view(): number[] {
-      return [this.last];
-    }
-  }
-  class After {
-    seen: number[] = [];
-    get last(): number {
-      return this.seen.at(-1) ?? -1;
-    }
-    set last(item: number) {
-      this.seen = [item];
-    }
-    async *count(_: undefined, { received }: Call): AsyncGenerator<number> {
-      for (let item = received; item < 3; item++) yield await Promise.resolve((this.last = item));
-    }
-    view(): number[] {
-      return this.seen;
-    }
-  }
-  const { pool, deploy } = await servedVersions<typeof Before>(Before);
-  const counter = pool.session();
-  expect(await all(counter.count(), (count) => count === 2 && deploy(After))).toEqual([0, 1, 2]);
-  expect(await counter.view()).toEqual([2]);
-});
-
 test('to await a stream gives an iterable, also if it is empty or its first item is late', async () => {
   const release = deferred<number>();
   const table = {

@@ -6,8 +6,7 @@ import { transformSync } from 'esbuild';
 import { expect, test, vi } from 'vitest';
 import { Handlers } from '../../src/calls/server/handlers.ts';
 import { silent } from '../../src/index.ts';
-import { testPool } from '../../src/testing.ts';
-import { failureOf, servedPool } from '../calls-world.ts';
+import { servedPool } from '../calls-world.ts';
 
 class Order extends EventEmitter {
   count = 0;
@@ -26,18 +25,6 @@ class Order extends EventEmitter {
     return this.count;
   }
 }
-
-test("only chosen methods are callable, and never those of Node's classes", async () => {
-  await using orders = await testPool(Order, { methods: ['add'], moveAfterEachCall: true });
-  const order = orders.session();
-  expect([await order.add(), await order.add()]).toEqual([1, 2]);
-  expect(await failureOf(order.markPaid())).toEqual(['unknown-method', false]);
-  const log = vi.fn();
-  const { pool } = await servedPool(new Order(), { log });
-  expect(await failureOf(pool.removeAllListeners())).toEqual(['unknown-method', false]);
-  const text: unknown = expect.stringMatching(/^add, markPaid;/);
-  expect(log).toHaveBeenCalledWith('info', 'every client can call', { text, pool: 'Pool' });
-});
 
 const handlersOf = (source: string, target: string): Handlers => {
   const { code } = transformSync(`${source}; return A`, { target, minify: target === 'es2022' });

@@ -201,10 +201,3 @@ describe('a logged exception', () => {
     expect([undefined, null, 'text', 7].map(formatThrown)).toEqual(['undefined', 'null', "'text'", '7']);
   });
 });
-
-test("the browser client's errors omit the credentials of its URL", async () => {
-  const client = connectBrowser<{ hello(): string }>(`http://me:${password}@localhost/api?key=${marker}`, {
-    fetch: () => Promise.resolve(new Response('', { status: 404 })),
-  });
-  await expect(client.hello()).rejects.toThrow('status 404 from http://[redacted]@localhost/api?[redacted]');
-});

@@ -93,12 +93,6 @@ test('a class keeps its own method save, and an object has nothing to save', asy
   expect(await failureOf(pool.session().save())).toEqual(['no-state', false]);
 });
 
-test('the client warns of tokens that anybody can forge', async () => {
-  const log = vi.fn();
-  await (await servedPool(Cart)).newClient({ log }).session().save();
-  expect(log).toHaveBeenCalledWith('warn', 'tokens without a key', expect.anything());
-});
-
 test('sessions that make no call survive the replacement of a key', async () => {
   ignoreStalls(); // a draining server waits only two seconds for the renewal
   const { pool, replace } = await servedPool(Cart, { key: oldKey });

@@ -1,9 +1,8 @@
-import { AsyncLocalStorage } from 'node:async_hooks';
 import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import type { Call, ServerHook } from '../../src/index.ts';
+import type { Call } from '../../src/index.ts';
 import { all, failureOf, servedPool } from '../calls-world.ts';
 
 function chatOf(...answers: string[]) {
@@ -72,26 +71,6 @@ test('streams take no room from calls, and have a limit of their own', async () 
   for (let count = 0; count < 3; count++) await pool.follow()[Symbol.asyncIterator]().next();
   expect(await failureOf(all(pool.follow()))).toEqual(['overloaded', false]);
   expect(await pool.ping()).toBe('pong');
-});
-
-test('a stream runs inside its hooks, which can also change its items', async () => {
-  const user = new AsyncLocalStorage<string>();
-  const seen: unknown[] = [];
-  const around: ServerHook[] = [
-    (_, next) => user.run('anna', next).catch((error: unknown) => void seen.push(String(error))),
-    async function* (_, next) {
-      for await (const item of (await next()) as AsyncIterable<string>) yield item.toUpperCase();
-    },
-  ];
-  const names = {
-    async *list() {
-      yield await turn(user.getStore());
-      throw new Error('late');
-    },
-  };
-  expect(await all((await servedPool(names, { around })).pool.list())).toEqual(['ANNA']);
-  expect(seen).toEqual(['Error: late']);
-  user.disable();
 });
 
 test('a handler can return the stream of another service', async () => {

@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
 import { inspect } from 'node:util';
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { expect, test } from 'vitest';
 import { CallError } from '../../src/index.ts';
 import type { Call, ItemMapper, ServerHook } from '../../src/index.ts';
@@ -130,4 +131,24 @@ test('mapItems runs inside the hooks, and its error undoes the stream', async ()
   });
   const meter = pool.session();
   expect([await all(meter.run()), seen, await meter.read()]).toEqual([[1, 2], ['Error: secret'], 0]);
+});
+
+test('a stream runs inside its hooks, which can also change its items', async () => {
+  const user = new AsyncLocalStorage<string>();
+  const seen: unknown[] = [];
+  const around: ServerHook[] = [
+    (_, next) => user.run('anna', next).catch((error: unknown) => void seen.push(String(error))),
+    async function* (_, next) {
+      for await (const item of (await next()) as AsyncIterable<string>) yield item.toUpperCase();
+    },
+  ];
+  const names = {
+    async *list() {
+      yield await turn(user.getStore());
+      throw new Error('late');
+    },
+  };
+  expect(await all((await servedPool(names, { around })).pool.list())).toEqual(['ANNA']);
+  expect(seen).toEqual(['Error: late']);
+  user.disable();
 });

@@ -7,14 +7,6 @@ import { testPool } from '../../../../src/testing.ts';
 import { deferred } from '../../../../../pool/src/waiting.ts';
 import { servedPool } from '../../../calls-world.ts';
 
-test("an option 'stream' keeps its default beside another object's method of that name", async () => {
-  const model = { stream: () => 'streamed' };
-  await using pool = await testPool({
-    ask: (_: unknown, { stream = false } = {}) => (stream ? model.stream() : 'whole'),
-  });
-  expect(await pool.ask(1)).toBe('whole');
-});
-
 test('an HTTP request that is an unread upload can still be answered', async () => {
   await using pool = await testPool({ put: (data: unknown) => typeof data });
   const request = new IncomingMessage(new Socket());

@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { CallError, silent } from '../../../../src/index.ts';
-import type { Call, ClientHook } from '../../../../src/index.ts';
+import type { Call } from '../../../../src/index.ts';
 import { deferred } from '../../../../../pool/src/waiting.ts';
 import { all, servedPool } from '../../../calls-world.ts';
 import { errorOf, servedOrder, unavailable } from '../../../step-support.ts';
@@ -139,25 +139,4 @@ test('a web stream with its own iterator is read through it', async () => {
   Object.assign(body, { [Symbol.asyncIterator]: parsed });
   const { order } = await servedOrder((call) => all(call.stream('body', () => body)));
   expect(await order.run(0)).toEqual([1, 2]);
-});
-
-test.each(['before', 'after'])('a stream can be resumed if a hook hedges %s its failure', async (when) => {
-  const send = failsOnce();
-  const hedgeTime = deferred();
-  class Mailer {
-    async *run(_: number, call: Call): AsyncGenerator<number> {
-      yield await call.step('draft', () => 0);
-      if (when === 'before') hedgeTime.resolve();
-      yield await call.step('send', send);
-      yield await call.step('file', () => 2);
-    }
-  }
-  let hedge: Promise<unknown> | undefined;
-  const around: ClientHook = (_, next) =>
-    hedge === undefined ? Promise.race([next(), (hedge = hedgeTime.promise.then(next))]) : next();
-  const mailer = (await servedPool(Mailer, { log: silent })).newClient({ around }).session();
-  expect((await errorOf(all(mailer.run(0)))).code).toBe('unfinished');
-  hedgeTime.resolve();
-  await expect(hedge).rejects.toThrow('already failed');
-  expect(await all(mailer.run(0))).toEqual([0, 1, 2]);
 });

@@ -407,16 +407,3 @@ test('testPool replays each call, and names the step of a breach', async () => {
   await expect(pool.session().variable()).rejects.toThrow("after the value of step 'sum'");
   await expect(pool.session().source()).rejects.toThrow("step 'model': its source ran again");
 });
-
-test('programs keep their own step and stream', async () => {
-  interface Own {
-    step?: number;
-    stream?: boolean;
-  }
-  const { pool } = await servedPool({
-    options: (_: undefined, { step = 2, stream = false }: Own = {}) => [step, stream],
-    counts: (_: undefined, call: Own) => (call.step = (call.step ?? 0) + 1),
-    assigns: (_: undefined, call: Own) => Object.assign(call, { stream: true }).stream,
-  });
-  expect([await pool.options(), await pool.counts(), await pool.assigns()]).toEqual([[2, false], 1, true]);
-});

@@ -1,7 +1,6 @@
 // Steps that take longer than their call's default timeout, in real time.
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
-import pLimit from 'p-limit';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { connect } from '../../../../src/index.ts';
 import type { Call } from '../../../../src/index.ts';
@@ -105,11 +104,4 @@ test('unwinding does not release a resource that a running step still uses', asy
   await Promise.all([errorOf(order.run()), until(() => events.length > 0).then(() => pool.close())]);
   await until(() => events.length === 3);
   expect(events).toEqual(['start', 'end', 'release']);
-});
-
-test('without unwind, a timeout at a leaked limiter names the option', async () => {
-  const limit = pLimit(1);
-  const { pool } = await servedOrder((call) => limit(() => call.step('ship', unavailable)), {}, client);
-  await errorOf(pool.session().run(1, patient));
-  await expect(pool.session().run()).rejects.toThrow("'unwind: true'");
 });

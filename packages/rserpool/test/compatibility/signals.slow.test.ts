@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { connect } from '../../../src/index.ts';
-import { TestProcess } from '../../process.ts';
-import { startRegistrar } from '../../../../pool/test/world.ts';
+import { connect } from '../../src/index.ts';
+import { TestProcess } from '../process.ts';
+import { startRegistrar } from '../../../pool/test/world.ts';
 
 test.each([
   ['once', 7],
