@@ -1,10 +1,14 @@
 // A closed client's SCTP socket lingers for 10 s. It must not keep the process alive.
 import assert from 'node:assert/strict';
-import { Registrar, connect, serve } from 'rserpool';
+import { Registrar, connect, serve } from 'rserpool/rpc';
 
 const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
 const registrars = [registrar.asapAddress];
-const server = await serve('doubling', { double: (number) => 2 * number }, { registrars });
+const server = await serve(
+  'doubling',
+  { double: (number) => 2 * number },
+  { methods: ['double'], registrars },
+);
 const client = connect('doubling', { registrars });
 assert.equal(await client.double(21), 42);
 await client.close();

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Registrar, connect, serve } from 'rserpool';
+import { Registrar, connect, serve } from 'rserpool/rpc';
 
 class Counter {
   count = 0;
@@ -16,7 +16,7 @@ class Counter {
 const timing = { heartbeatTimeoutMs: 600_000 };
 const [command, ...words] = process.argv.slice(2);
 if (command === 'serve') {
-  await serve('counters', Counter, { registrars: words, timing });
+  await serve('counters', Counter, { methods: ['add'], key: 'ab'.repeat(32), registrars: words, timing });
   process.stdin.on('end', () => process.exit()).resume();
   console.log('serving');
 } else {

@@ -1,5 +1,5 @@
 // An application's tests, for Jest and for Vitest with --globals.
-const { testPool } = require('rserpool/testing');
+const { testPool } = require('rserpool/rpc/testing');
 
 const timers = globalThis.vi ?? jest;
 
@@ -25,7 +25,6 @@ describe.each(['sctp-udp', 'tcp'])('over %s', (transport) => {
       transport,
       timeoutMs: 50_000,
       client: { timeoutMs: 50_000 },
-      strict: true,
       methods: ['add', 'pay', 'list', 'nap'],
     });
 

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 import * as esbuild from 'esbuild';
-import { connect, RSerPoolError } from 'rserpool';
+import { RSerPoolError } from 'rserpool';
+import { connect } from 'rserpool/rpc';
 import * as vite from 'vite';
 import webpack from 'webpack';
 import { membersOf, start } from '../lib/checking.js';
@@ -34,15 +35,22 @@ const { compilation } = await promisify(webpack)({
 });
 assert.deepEqual([...warnings, ...compilation.errors, ...compilation.warnings], []);
 
-for (const file of ['esbuild.mjs', 'esbuild.cjs', 'vite/bundled.js', 'webpack.cjs']) {
+for (const entryPoint of ['rserpool/rpc', 'rserpool']) {
+  for (const file of ['esbuild.mjs', 'esbuild.cjs', 'vite/bundled.js', 'webpack.cjs'])
+    await checkBundle(file, entryPoint);
+  await checkShutdownOfTwoCopies(entryPoint);
+}
+process.exit(0);
+
+async function checkBundle(file, entryPoint) {
   const loaded = await import(`../out/${file}`);
   const copy = loaded.default ?? loaded;
   assert.notEqual(copy.RSerPoolError, RSerPoolError);
   await assert.rejects(
-    copy.serveOrders({ close() {} }),
+    copy.serveOrders[entryPoint]({ close() {} }, ['close']),
     (error) => error instanceof RSerPoolError && error.code === 'invalid-argument',
   );
-  const server = await copy.serveOrders();
+  const server = await copy.serveOrders[entryPoint]();
   const orders = connect('orders', clientOptions());
   const first = orders.session();
   await first.add({ apples: 2 });
@@ -51,12 +59,13 @@ for (const file of ['esbuild.mjs', 'esbuild.cjs', 'vite/bundled.js', 'webpack.cj
   await server.drain();
 }
 
-const { child, ended, printed } = start('lib/two-copies.js');
-await printed(/ready/);
-const answer = connect('orders', clientOptions()).work();
-await printed(/busy/);
-child.kill('SIGTERM');
-assert.equal(await answer, 'done');
-assert.equal(await ended, 'SIGTERM');
-assert.deepEqual([...membersOf('orders'), ...membersOf('idle')], []);
-process.exit(0);
+async function checkShutdownOfTwoCopies(entryPoint) {
+  const { child, ended, printed } = start('lib/two-copies.js', entryPoint);
+  await printed(/ready/);
+  const answer = connect('orders', clientOptions()).work();
+  await printed(/busy/);
+  child.kill('SIGTERM');
+  assert.equal(await answer, 'done');
+  assert.equal(await ended, 'SIGTERM');
+  assert.deepEqual([...membersOf('orders'), ...membersOf('idle')], []);
+}

@@ -8,8 +8,8 @@ import { getRequestListener } from '@hono/node-server';
 import express from 'express';
 import Fastify from 'fastify';
 import { Hono } from 'hono';
-import { connect } from 'rserpool/browser';
-import { handler, nodeListener } from 'rserpool/handler';
+import { connect } from 'rserpool/rpc/browser';
+import { handler, nodeListener } from 'rserpool/rpc/handler';
 
 process.env.RSERPOOL_KEY = '7'.repeat(64);
 const patient = { timeoutMs: 3_600_000, silenceTimeoutMs: 3_600_000 };

@@ -1,10 +1,10 @@
 // With its shutdown hooks, NestJS ends on SIGTERM, after its server has answered and left the pool.
 import assert from 'node:assert/strict';
-import { connect, serve } from 'rserpool';
+import { connect, serve } from 'rserpool/rpc';
 import { membersOf, start } from '../lib/checking.js';
 import { clientOptions, serverOptions } from '../lib/network.js';
 
-await serve('steady', { ping() {} }, serverOptions());
+await serve('steady', { ping() {} }, serverOptions(['ping']));
 const { child, ended, printed } = start('lib/nest-service.js');
 await printed(/ready/);
 const price = connect('prices', clientOptions()).price();

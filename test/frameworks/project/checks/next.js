@@ -6,7 +6,7 @@ import { rmSync } from 'node:fs';
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
-import { serve } from 'rserpool';
+import { serve } from 'rserpool/rpc';
 import { checkReloads, setVersion, shownCommands, start } from '../lib/checking.js';
 import { checkHandler, copyForProbe } from '../lib/handler-check.js';
 import { checkLogins } from '../lib/login-check.js';
@@ -38,7 +38,7 @@ async function orderApples(site) {
   form.set('apples', '3');
   const posted = new Response(form);
   await ask(site, posted.headers.get('content-type'), await posted.text());
-  const second = await serve('orders', Order, serverOptions());
+  const second = await serve('orders', Order, serverOptions(['add']));
   first.child.kill('SIGTERM');
   await first.ended;
   assert.equal(await ask(`${site}/order`, 'application/json', '5'), '10');

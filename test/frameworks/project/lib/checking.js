@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Registrar, serve } from 'rserpool';
+import { Registrar, serve } from 'rserpool/rpc';
 import { registrarOptions, serverOptions } from './network.js';
 import { Order } from './order.js';
 
@@ -42,7 +42,7 @@ export function setVersion(version) {
  * @param onEdit tells the development server, if it does not watch the files
  */
 export async function checkReloads(load, onEdit = () => undefined) {
-  const steady = await serve('steady', Order, serverOptions());
+  const steady = await serve('steady', Order, serverOptions(['add']));
   let report = await load();
   assert.equal(report.ids.length, 2);
   for (const version of [2, 3, 4]) {

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { dirname } from 'node:path';
-import { connect } from 'rserpool/browser';
+import { connect } from 'rserpool/rpc/browser';
 
 const patient = { timeoutMs: 3_600_000, silenceTimeoutMs: 3_600_000 };
 const key = randomBytes(32).toString('hex');

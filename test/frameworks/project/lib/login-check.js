@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { connect } from 'rserpool/browser';
+import { connect } from 'rserpool/rpc/browser';
 
 const patient = { timeoutMs: 3_600_000, silenceTimeoutMs: 3_600_000 };
 

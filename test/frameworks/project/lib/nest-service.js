@@ -3,7 +3,7 @@ import 'reflect-metadata';
 import { setImmediate } from 'node:timers/promises';
 import { Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
-import { connect, serve } from 'rserpool';
+import { connect, serve } from 'rserpool/rpc';
 import { clientOptions, serverOptions } from './network.js';
 
 const kill = process.kill.bind(process);
@@ -27,7 +27,7 @@ class Shop {
 }
 Module({
   providers: [
-    { provide: 'prices', useFactory: () => serve('prices', prices, serverOptions()) },
+    { provide: 'prices', useFactory: () => serve('prices', prices, serverOptions(['price'])) },
     { provide: 'steady', useFactory: () => connect('steady', clientOptions()) },
   ],
 })(Shop);

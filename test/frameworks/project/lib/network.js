@@ -10,8 +10,9 @@ export const registrarOptions = {
   timers: { keepAliveTimeoutMs: hourMs },
 };
 export const clientOptions = () => ({ ...shared(), silenceTimeoutMs: hourMs });
-export const serverOptions = () => ({
+export const serverOptions = (methods) => ({
   ...shared(),
+  methods,
   key: 'ab'.repeat(32),
   drainTimeoutMs: hourMs,
   deregistrationTimeoutMs: hourMs,

@@ -1,7 +1,7 @@
 // A route whose streams stay open until they are cancelled, so their items arrive only if nothing buffers them.
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { handler } from 'rserpool/handler';
+import { handler } from 'rserpool/rpc/handler';
 
 async function* pidUntilAborted(name, signal) {
   const aborted = once(signal, 'abort').then(() => console.log(`${name} is cancelled`));

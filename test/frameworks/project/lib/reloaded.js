@@ -1,9 +1,9 @@
 // Evaluated again whenever a check edits version.js. It serves one pool twice, on purpose.
-import { connect, serve } from 'rserpool';
+import { connect, serve } from 'rserpool/rpc';
 import { clientOptions, serverOptions } from './network.js';
 import { version } from './version.js';
 
-const starting = [1, 2].map(() => serve('versions', { version: () => version }, serverOptions()));
+const starting = [1, 2].map(() => serve('versions', { version: () => version }, serverOptions(['version'])));
 const steady = connect('steady', clientOptions());
 
 /** Uses the client, and names those of the servers that have not been drained. */

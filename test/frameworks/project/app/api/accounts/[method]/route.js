@@ -1,6 +1,6 @@
 // Reads the login as Next.js applications do: `cookies()` finds the request in an AsyncLocalStorage.
 import { cookies } from 'next/headers';
-import { handler } from 'rserpool/handler';
+import { handler } from 'rserpool/rpc/handler';
 
 const currentLogin = async () => (await cookies()).get('login')?.value;
 
