@@ -3,14 +3,14 @@ import { Readable } from 'node:stream';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, test } from 'vitest';
-import { connect } from '../../rserpool/src/index.ts';
+import { connect } from '../../rserpool/src/rpc/index.ts';
 import type {
   ApplicationMessage,
   PoolUserOptions,
   RSerPoolError,
   ServedSession,
   Session,
-} from '../../rserpool/src/index.ts';
+} from '../src/index.ts';
 import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
 
 async function startPool(

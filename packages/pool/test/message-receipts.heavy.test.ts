@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, test } from 'vitest';
-import { silent } from '../../rserpool/src/index.ts';
-import type { ServedSession } from '../../rserpool/src/index.ts';
+import { silent } from '../src/index.ts';
+import type { ServedSession } from '../src/index.ts';
 import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
 import type { ElementOptions } from './world.ts';
 

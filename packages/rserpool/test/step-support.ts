@@ -1,6 +1,6 @@
-import type { Call, CallError, ConnectOptions, Log, Pool, ServeOptions } from '../src/index.ts';
+import type { Call, CallError, ConnectOptions, Log, Pool } from '../src/rpc/index.ts';
 import { servedPool } from './calls-world.ts';
-import type { ServedPool } from './calls-world.ts';
+import type { ServedPool, ServerOptions } from './calls-world.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -18,20 +18,18 @@ export interface OrderState {
   value: unknown;
 }
 
-type OrderClass = new () => { run(input: unknown): Promise<unknown>; view(): unknown };
+export type OrderBody = (call: Call, state: OrderState) => Promise<unknown>;
+
+export type OrderClass = new () => { run(input: unknown, call: Call): Promise<unknown>; view(): unknown };
 
 interface ServedOrder extends ServedPool<OrderClass> {
   readonly order: ReturnType<Pool<OrderClass>['session']>;
   readonly logged: (event: string) => Fields[];
 }
 
-/** Serves a class whose method `run` has this body. */
-export async function servedOrder(
-  body: (call: Call, state: OrderState) => Promise<unknown>,
-  options: ServeOptions<object, unknown> = {},
-  client: ConnectOptions = {},
-): Promise<ServedOrder> {
-  class Order {
+/** A class whose method `run` has this body. */
+export function orderClassOf(body: OrderBody): OrderClass {
+  return class Order {
     value: unknown = 0;
     run(_: unknown, call: Call): Promise<unknown> {
       return body(call, this);
@@ -39,9 +37,17 @@ export async function servedOrder(
     view(): unknown {
       return this.value;
     }
-  }
+  };
+}
+
+/** Serves `orderClassOf(body)`, and opens a session. */
+export async function servedOrder(
+  body: OrderBody,
+  options: ServerOptions = {},
+  client: ConnectOptions = {},
+): Promise<ServedOrder> {
   const { log, logged } = recordingLog();
-  const served = await servedPool(Order, { strict: true, methods: ['run', 'view'], log, ...options });
+  const served = await servedPool(orderClassOf(body), { log, ...options });
   const pool = served.newClient({ timeoutMs: 60_000, silenceTimeoutMs: 60_000, ...client });
   return { ...served, pool, order: pool.session(), logged };
 }

@@ -1,8 +1,8 @@
 // Instances of a web app behind a balancer, without sockets.
 import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
-import { type PageOptions, connect, type Pool } from 'rserpool/browser';
-import { type Call, CallError, handler, type HandlerOptions } from 'rserpool/handler';
+import { type Closable, type PageOptions, connect, type Pool } from 'rserpool/rpc/browser';
+import { type Call, CallError, handler, type HandlerOptions } from 'rserpool/rpc/handler';
 import { onTestFinished } from 'vitest';
 
 export const key = 'ab'.repeat(32);
@@ -108,35 +108,44 @@ export class Store extends Map<string, string> {
 
 export type Send = NonNullable<PageOptions['fetch']>;
 
-/** @param instances they take turns; Infinity for a new one with each request */
+export interface WebApp<Client> {
+  readonly world: World;
+  readonly send: Send;
+  readonly open: (options?: PageOptions) => Client;
+  readonly storage: Store;
+}
+
+type Route = (request: Request) => Promise<Response>;
+type RouteDefaults = Pick<HandlerOptions<object, unknown>, 'pool' | 'key' | 'methods' | 'context' | 'log'>;
+
+/**
+ * An app of `rserpool/rpc/handler`, with pages of `rserpool/rpc/browser`.
+ * @param instances they take turns; Infinity for a new one with each request
+ */
 export function appOf<H extends object = typeof App>(
   instances = 2,
   more: Partial<HandlerOptions<object, unknown>> = {},
   service: object = App,
-): { world: World; send: Send; open: (options?: PageOptions) => Pool<H>; storage: Store } {
+): WebApp<Pool<H>> {
+  return startApp(instances, (defaults) => handler(service, { ...defaults, ...more }), connect<H>);
+}
+
+/** The part of `appOf` that is the same for every entry point. */
+export function startApp<Client extends Closable>(
+  instances: number,
+  newRoute: (defaults: RouteDefaults) => Route,
+  newPage: (url: string, options: PageOptions) => Client,
+): WebApp<Client> {
   const world = new World();
-  const routes: ((request: Request) => Promise<Response>)[] = [];
+  const defaults = { pool: 'app', key, methods, context: world, log: () => undefined };
+  const routes: Route[] = [];
   let requests = 0;
-  const send: Send = (to, init) => {
-    const options = {
-      pool: 'app',
-      key,
-      context: world,
-      log: () => undefined,
-      ...more,
-      methods: more.methods ?? methods,
-    };
-    return (routes[requests++ % instances] ??= handler(service, options))(new Request(to, init));
-  };
-  const open = (options: PageOptions = {}) => {
-    const pool = connect<H>(url, {
-      timeoutMs: Infinity,
-      silenceTimeoutMs: Infinity,
-      fetch: send,
-      ...options,
-    });
-    onTestFinished(() => pool.close());
-    return pool;
+  const send: Send = (to, init) =>
+    (routes[requests++ % instances] ??= newRoute(defaults))(new Request(to, init));
+  const open = (options: PageOptions = {}): Client => {
+    const page = newPage(url, { timeoutMs: Infinity, silenceTimeoutMs: Infinity, fetch: send, ...options });
+    onTestFinished(() => page.close());
+    return page;
   };
   return { world, send, open, storage: new Store() };
 }

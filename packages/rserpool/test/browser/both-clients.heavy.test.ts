@@ -1,8 +1,8 @@
 // One table of behaviours for the Node client and the browser client.
 import { once } from 'node:events';
-import type { Call } from 'rserpool';
-import { CallError } from 'rserpool/handler';
-import { testPool } from 'rserpool/testing';
+import type { Call } from 'rserpool/rpc';
+import { CallError } from 'rserpool/rpc/handler';
+import { testPool } from 'rserpool/rpc/testing';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { App, appOf, failureOf, itemsOf, methods, World } from '../web-app.ts';
 
@@ -37,7 +37,7 @@ async function start(client: string) {
   const patient = { timeoutMs: 60_000, silenceTimeoutMs: 60_000 };
   const pool =
     client === 'Node'
-      ? await testPool(Shop, { ...options, strict: true, client: patient })
+      ? await testPool(Shop, { ...options, client: patient })
       : appOf<typeof Shop>(3, options, Shop).open();
   onTestFinished(() => pool.close());
   return { pool, shop: pool.session(), world, login };

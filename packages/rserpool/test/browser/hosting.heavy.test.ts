@@ -1,10 +1,11 @@
 // The browser client behind load balancers, rate limits and time limits.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { unfinished } from 'rserpool/browser';
-import { type Call, handler } from 'rserpool/handler';
+import { type PageOptions, unfinished } from 'rserpool/rpc/browser';
+import { type Call, handler } from 'rserpool/rpc/handler';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { deferred } from '../../../pool/src/waiting.ts';
 import { appOf, failureOf, itemsOf, key, type Send, World } from '../web-app.ts';
+import { withNewKey } from '../calls-world.ts';
 
 const service = {
   async run({ steps, resultLength = 0 }: { steps: number; resultLength?: number }, call: Call<World>) {
@@ -21,17 +22,27 @@ const service = {
     await slow;
   },
 };
-const siteOf = (instances: number, more = {}) =>
-  appOf<typeof service>(instances, { methods: ['run', 'overlap'], unwind: true, ...more }, service);
+/** In a page, the key of a stateless call needs an owner. */
+const owner = (): string => 'ada';
+const resending = { maxResendBytes: 100_000 };
 
-describe('behind a load balancer', () => {
+const siteOf = (instances: number, more = {}) =>
+  appOf<typeof service>(instances, { methods: ['run', 'overlap'], owner, ...more }, service);
+
+/** Its pages resend a call to any instance, instead of searching for the one that runs it. */
+function resendingSiteOf(instances: number, more = {}) {
+  const site = siteOf(instances, more);
+  return { ...site, open: (options?: PageOptions) => site.open({ ...resending, ...options }) };
+}
+
+describe('behind a load balancer, with maxResendBytes', () => {
   test.each([1, 2, 8, 40, Infinity])(
     'with %d instances, ten steps take at most twelve requests',
     async (instances) => {
       const log = vi.fn();
-      const { open, send, world } = siteOf(instances, { log, maxConcurrentCalls: 12 });
+      const { open, send, world } = resendingSiteOf(instances, { log, maxConcurrentCalls: 12 });
       const fetch = vi.fn(send);
-      await open({ fetch }).run({ steps: 10 });
+      await open({ fetch }).run({ steps: 10 }, withNewKey());
       expect([fetch.mock.calls.length, world.acts]).toEqual([instances === 1 ? 11 : 12, 10]);
       expect(log.mock.calls.filter(([level]) => level === 'warn')).toEqual([]);
     },
@@ -40,8 +51,8 @@ describe('behind a load balancer', () => {
   test.each([1, 2, 3])(
     'with maxConcurrentCalls: %d, a call leaves no superseded run behind',
     async (maxConcurrentCalls) => {
-      const { open, world } = siteOf(3, { maxConcurrentCalls, maxQueuedCalls: 0 });
-      const runs = await open().run({ steps: 5 });
+      const { open, world } = resendingSiteOf(3, { maxConcurrentCalls, maxQueuedCalls: 0 });
+      const runs = await open().run({ steps: 5 }, withNewKey());
       expect([runs, world.acts]).toEqual([1, 5]);
     },
   );
@@ -49,7 +60,7 @@ describe('behind a load balancer', () => {
   test('a first search outlasts a lockstep with another client', async () => {
     vi.useFakeTimers({ toFake: ['performance'] });
     onTestFinished(() => void vi.useRealTimers());
-    const [home, other] = [siteOf(1, { maxConcurrentCalls: 1 }), siteOf(1)];
+    const [home, other] = [resendingSiteOf(1, { maxConcurrentCalls: 1 }), resendingSiteOf(1)];
     let requests = 0;
     let isInLockstep = true;
     // Each lookup misses at once, until the client waits for a timer.
@@ -60,11 +71,13 @@ describe('behind a load balancer', () => {
       if (requests === 9) setTimeout(() => (isInLockstep = false));
       return new Response(text, response);
     };
-    expect([await home.open({ fetch }).run({ steps: 1 }), home.world.acts, requests]).toEqual([1, 1, 10]);
+    expect([await home.open({ fetch }).run({ steps: 1 }, withNewKey()), home.world.acts, requests]).toEqual([
+      1, 1, 10,
+    ]);
   });
 
   test("`overloaded` names the browser's connection limit as a possible cause", async () => {
-    const pool = siteOf(1, { maxConcurrentCalls: 1, maxQueuedCalls: 0 });
+    const pool = resendingSiteOf(1, { maxConcurrentCalls: 1, maxQueuedCalls: 0 });
     const [paused, released] = [deferred(), deferred()];
     let requests = 0;
     const fetch: Send = async (...request) => {
@@ -74,16 +87,16 @@ describe('behind a load balancer', () => {
       }
       return pool.send(...request);
     };
-    const first = pool.open({ fetch }).run({ steps: 1 });
+    const first = pool.open({ fetch }).run({ steps: 1 }, withNewKey());
     await paused.promise;
-    await expect(pool.open().run({ steps: 1 })).rejects.toThrow(/overloaded.* use HTTP\/2/);
+    await expect(pool.open().run({ steps: 1 }, withNewKey())).rejects.toThrow(/overloaded.* use HTTP\/2/);
     released.resolve();
     await first;
   });
 
   test('superseded runs leave room for later calls', async () => {
-    const { open, world } = siteOf(3, { maxConcurrentCalls: 4, maxQueuedCalls: 0 });
-    for (let user = 0; user < 20; user++) await open().run({ steps: 5 });
+    const { open, world } = resendingSiteOf(3, { maxConcurrentCalls: 4, maxQueuedCalls: 0 });
+    for (let user = 0; user < 20; user++) await open().run({ steps: 5 }, withNewKey());
     expect(world.acts).toBe(100);
   });
 
@@ -93,7 +106,7 @@ describe('behind a load balancer', () => {
       if (level === 'warn') events.push(event);
     };
     const [first, second] = [0, 1].map(() =>
-      handler(service, { pool: 'app', key, methods: ['run'], context: new World(), unwind: true, log }),
+      handler(service, { pool: 'app', key, methods: ['run'], context: new World(), owner, log }),
     );
     for (const [home, other] of [
       [first, second],
@@ -102,7 +115,7 @@ describe('behind a load balancer', () => {
       let requests = 0;
       const fetch: Send = (...request) =>
         (++requests === 3 ? other : home)?.(new Request(...request)) ?? expect.unreachable();
-      await siteOf(1).open({ fetch }).run({ steps: 3 });
+      await resendingSiteOf(1).open({ fetch }).run({ steps: 3 }, withNewKey());
       expect(events).toEqual(['call unfinished', 'call recovered']);
     }
   });
@@ -113,7 +126,7 @@ describe('behind a load balancer', () => {
     async (rotation) => {
       vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
       onTestFinished(() => void vi.useRealTimers());
-      const { open, send } = siteOf(1);
+      const { open, send } = resendingSiteOf(1);
       let requests = 0;
       let frozenCalls = 0;
       const reached = deferred();
@@ -126,7 +139,7 @@ describe('behind a load balancer', () => {
         if (isCall) reached.resolve();
         return send(to, init);
       };
-      const result = open({ fetch, silenceTimeoutMs: 5_000 }).run({ steps: 0 });
+      const result = open({ fetch, silenceTimeoutMs: 5_000 }).run({ steps: 0 }, withNewKey());
       result.catch(() => undefined);
       while ((await Promise.race([reached.promise, Promise.resolve('pending')])) === 'pending')
         await vi.advanceTimersByTimeAsync(100);
@@ -136,8 +149,8 @@ describe('behind a load balancer', () => {
   );
 
   test('a step starts beside a running one, which is not restarted', async () => {
-    const { open, world } = siteOf(8);
-    await open().overlap();
+    const { open, world } = resendingSiteOf(8);
+    await open().overlap(undefined, withNewKey());
     expect(world.acts).toBe(1);
   });
 
@@ -145,7 +158,7 @@ describe('behind a load balancer', () => {
     ['a `once` method', { once: ['run'] }, {}],
     ['`maxResendBytes: 0`', {}, { maxResendBytes: 0 }],
   ])('%s keeps a call on its instance', async (_, ofHandler, ofClient) => {
-    expect(await siteOf(4, ofHandler).open(ofClient).run({ steps: 3 })).toBe(1);
+    expect(await resendingSiteOf(4, ofHandler).open(ofClient).run({ steps: 3 }, withNewKey())).toBe(1);
   });
 
   test.each([
@@ -161,25 +174,25 @@ describe('behind a load balancer', () => {
         for (const name of ['second', 'third']) await call.step(name, () => 1);
       },
     };
-    await appOf<typeof poller>(4, { methods: ['poll'], unwind: true }, poller)
-      .open()
-      .poll();
+    await appOf<typeof poller>(4, { methods: ['poll'], owner }, poller)
+      .open(resending)
+      .poll(undefined, withNewKey());
     expect(acts).toBe(1);
   });
 
   test.each([403, 413])("a call goes on if a firewall's %d rejects its journal", async (status) => {
-    const { open, send, world } = siteOf(4);
+    const { open, send, world } = resendingSiteOf(4);
     let rejections = 0;
     const fetch: Send = async (to, init) =>
       (init.body as string).length > 8_192 ? (rejections++, new Response('', { status })) : send(to, init);
-    await open({ fetch }).run({ steps: 5, resultLength: 4_000 });
+    await open({ fetch }).run({ steps: 5, resultLength: 4_000 }, withNewKey());
     expect([world.acts, rejections]).toEqual([5, 1]);
   });
 
   test('a journal that has grown large is not uploaded', async () => {
-    const { open, send, world } = siteOf(4);
+    const { open, send, world } = resendingSiteOf(4);
     const fetch = vi.fn(send);
-    await open({ fetch }).run({ steps: 3, resultLength: 200_000 });
+    await open({ fetch }).run({ steps: 3, resultLength: 200_000 }, withNewKey());
     expect(Math.max(...fetch.mock.calls.map(([, { body }]) => (body as string).length))).toBeLessThan(2_000);
     expect(world.acts).toBe(3);
   });
@@ -192,7 +205,7 @@ describe.each([1, 8])('on a platform with %d instances', (instances) => {
       let requests = 0;
       const fetch: Send = async (...request) =>
         ++requests === rejectedAt ? new Response('', { status }) : send(...request);
-      await open({ fetch }).run({ steps: 3 });
+      await open({ fetch }).run({ steps: 3 }, withNewKey());
       expect([world.effects, world.acts]).toEqual([[0, 1, 2], 3]);
     }
   });
@@ -262,7 +275,7 @@ describe('a resumed call', () => {
 
 test('a call without a journal fails at its first 429', async () => {
   const fetch = vi.fn(() => Promise.resolve(new Response(null, { status: 429 })));
-  expect(await failureOf(siteOf(1).open({ fetch }).run({ steps: 1 }))).toEqual({
+  expect(await failureOf(siteOf(1).open({ fetch }).run({ steps: 1 }, withNewKey()))).toEqual({
     code: 'http-429',
     done: false,
   });

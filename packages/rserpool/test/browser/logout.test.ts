@@ -1,4 +1,4 @@
-import { clearSession } from 'rserpool/browser';
+import { clearSession } from 'rserpool/rpc/browser';
 import { expect, test } from 'vitest';
 import { deferred } from '../../../pool/src/waiting.ts';
 import { appOf, failureOf, itemsOf, Store, type Send } from '../web-app.ts';

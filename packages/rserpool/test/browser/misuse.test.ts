@@ -1,5 +1,5 @@
 // What the browser client says about mistakes in its setup.
-import { connect } from 'rserpool/browser';
+import { connect } from 'rserpool/rpc/browser';
 import { expect, test } from 'vitest';
 import { type App, appOf, url } from '../web-app.ts';
 

@@ -1,5 +1,5 @@
-import { clearSession, unfinished } from 'rserpool/browser';
-import type { Call } from 'rserpool/handler';
+import { clearSession, unfinished } from 'rserpool/rpc/browser';
+import type { Call } from 'rserpool/rpc/handler';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { deferred } from '../../../pool/src/waiting.ts';
 import { appOf, failureOf, itemsOf, type World } from '../web-app.ts';
@@ -134,7 +134,7 @@ test('clearSession interrupts a running step, also of another session with the s
       });
     }
   }
-  const { open, send, storage } = appOf<typeof Till>(1, { methods: ['pay'], unwind: true }, Till);
+  const { open, send, storage } = appOf<typeof Till>(1, { methods: ['pay'] }, Till);
   const fetch = vi.fn(send);
   const failure = failureOf(open({ fetch }).session({ storage }).pay());
   await started.promise;
@@ -161,7 +161,7 @@ describe.each([1, 4])('with %d instances, after a step in finally has failed at 
   }
 
   async function stopped() {
-    const { open, world } = appOf<typeof Meter>(instances, { methods: ['add', 'read'], unwind: true }, Meter);
+    const { open, world } = appOf<typeof Meter>(instances, { methods: ['add', 'read'] }, Meter);
     const meter = open().session();
     const items = meter.read()[Symbol.asyncIterator]();
     await items.next();

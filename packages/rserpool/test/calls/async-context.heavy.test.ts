@@ -2,13 +2,14 @@
 import { once } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
-import { connect as connectBrowser } from 'rserpool/browser';
-import { handler } from 'rserpool/handler';
-import { testPool } from 'rserpool/testing';
+import { connect as connectBrowser } from 'rserpool/rpc/browser';
+import { handler } from 'rserpool/rpc/handler';
+import { testPool } from 'rserpool/rpc/testing';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
-import { silent } from '../../src/index.ts';
-import type { Call, ServedSession } from '../../src/index.ts';
+import { silent } from '../../src/rpc/index.ts';
+import type { ServedSession } from '../../src/index.ts';
+import type { Call } from '../../src/rpc/index.ts';
 import { deferred } from '../../../pool/src/waiting.ts';
 import { all, servedPool } from '../calls-world.ts';
 import { ContextAudit, users } from './context-audit.ts';
@@ -90,7 +91,6 @@ function auditedService(audit: ContextAudit, outerLogin: (user: string) => strin
     }
   }
   const options = {
-    strict: true,
     key,
     methods: ['open', 'pay', 'follow', 'list', 'fail'],
     maxConcurrentCalls: 2,
@@ -198,7 +198,9 @@ describe('servers of calls', () => {
   test('the servers of a test pool do not inherit the context of whoever crashes them', async () => {
     const { login } = new ContextAudit();
     const handlers = { whoAmI: () => login.getStore() };
-    const pool = await login.run('startup', () => testPool(handlers, { log: silent, client: patient }));
+    const pool = await login.run('startup', () =>
+      testPool(handlers, { log: silent, client: patient, methods: ['whoAmI'] }),
+    );
     onTestFinished(() => pool.close());
     await login.run('admin', () => pool.crashServers());
     expect(await pool.whoAmI()).toBe('startup');

@@ -1,9 +1,11 @@
 import { once } from 'node:events';
 import { until } from '@rserpool/testkit/until';
 import { expect, expectTypeOf, onTestFinished, test, vi } from 'vitest';
-import { CallError, connect, serve } from '../../src/index.ts';
-import type { Call, ConnectOptions, Pool, PoolElement, Registrar, ServeOptions } from '../../src/index.ts';
+import { CallError, connect, serve } from '../../src/rpc/index.ts';
+import type { PoolElement } from '../../src/index.ts';
+import type { Call, ConnectOptions, Pool, Registrar } from '../../src/rpc/index.ts';
 import { ignoreStalls, startRegistrar, timeoutsByHand } from '../../../pool/test/world.ts';
+import { key, serveAll, type ServerOptions } from '../calls-world.ts';
 
 const seconds = (count: number): Promise<void> =>
   new Promise((resolve) => setTimeout(resolve, 1_000 * count));
@@ -43,7 +45,7 @@ class Order {
 }
 
 /** A registrar with one server of the pool. */
-async function serveHere(handlers: object, options: ServeOptions = {}): Promise<Registrar> {
+async function serveHere(handlers: object, options: ServerOptions = {}): Promise<Registrar> {
   const registrar = await startRegistrar();
   await serveAt(registrar, handlers, options);
   return registrar;
@@ -52,9 +54,9 @@ async function serveHere(handlers: object, options: ServeOptions = {}): Promise<
 async function serveAt(
   registrar: Registrar,
   handlers: object,
-  options: ServeOptions = {},
+  options: ServerOptions = {},
 ): Promise<PoolElement> {
-  const element = await serve('Pool', handlers, { registrars: [registrar.asapAddress], ...options });
+  const element = await serveAll(handlers, { registrars: [registrar.asapAddress], ...options });
   onTestFinished(() => element.abort());
   return element;
 }
@@ -182,7 +184,7 @@ test('a key belongs to one call with one input', async () => {
   expect(keys[1]?.key).not.toBe(keys[0]?.key);
 });
 
-declare module '../../src/index.ts' {
+declare module '../../src/rpc/index.ts' {
   interface Call {
     user?: string;
   }
@@ -263,7 +265,7 @@ test('without the option, registrars come from RSERPOOL_REGISTRAR', async () => 
   const registrar = await startRegistrar();
   vi.stubEnv('RSERPOOL_REGISTRAR', `${registrar.asapAddress.replace(/\d+$/, '1')} ${registrar.asapAddress}`);
   onTestFinished(() => void vi.unstubAllEnvs());
-  await using server = await serve('Pool', Order, { registrars: undefined });
+  await using server = await serve('Pool', Order, { registrars: undefined, methods: ['add'], key });
   await using orders = connect<typeof Order>('Pool');
   expect(await orders.session().add({ apples: 1 })).toBe(1);
   expect(server.state.sessions).toBe(1);
@@ -278,7 +280,7 @@ test('what a closed session is asked fails at once', async () => {
   await expect(order.add({ apples: 1 })).rejects.toMatchObject({ code: 'closed' });
 });
 
-test.each<[string, object, ServeOptions, RegExp]>([
+test.each<[string, object, ServerOptions, RegExp]>([
   [
     'private fields, which cannot travel',
     class Secret {
@@ -306,14 +308,14 @@ test.each<[string, object, ServeOptions, RegExp]>([
   [
     'a state without a key, for other machines',
     Order,
-    { listen: '0.0.0.0:0' },
+    { listen: '0.0.0.0:0', key: undefined },
     /needs? the same secret key.*RSERPOOL_KEY/,
   ],
   ['a method that is to run once, and is not there', { pay: () => 1 }, { once: ['buy'] }, /once: .* 'buy'/],
   ['a class whose methods are to run once', Order, { once: ['add'] }, /option 'once' is for an object/],
   ['a short key', Order, { key: 'secret' }, /key: expected 64 hexadecimal digits/],
 ])('cannot be served: %s', async (_, handlers, options, message) => {
-  const served = serve('Pool', handlers, { registrars: ['127.0.0.1:1'], timeoutMs: 0, ...options });
+  const served = serveAll(handlers, { registrars: ['127.0.0.1:1'], timeoutMs: 0, ...options });
   await expect(served).rejects.toMatchObject({
     code: 'invalid-argument',
     message: expect.stringMatching(message) as unknown,
@@ -332,24 +334,36 @@ test('other mistakes do not compile', () => {
     // @ts-expect-error of the right type
     void order.add({ apples: '1' });
     // @ts-expect-error a URL cannot travel
-    void serve('Pool', { where: () => new URL('http://localhost') });
+    void serve('Pool', { where: () => new URL('http://localhost') }, { methods: ['where'] });
     // @ts-expect-error nor can a Map of them
-    void serve('Pool', { put: (items: Map<string, URL>) => items.size });
+    void serve('Pool', { put: (items: Map<string, URL>) => items.size }, { methods: ['put'] });
     // @ts-expect-error nor can a session keep one
-    void serve('Pool', Visits);
-    void serve('Pool', { put: (items: Map<bigint, Set<Date>>) => ({ items, data: Buffer.of(1) }) });
+    void serve('Pool', Visits, { methods: ['see'] });
+    void serve(
+      'Pool',
+      { put: (items: Map<bigint, Set<Date>>) => ({ items, data: Buffer.of(1) }) },
+      { methods: ['put'] },
+    );
     const lookup = {
       get: (_: undefined, { context }: Call<{ base: URL }>) => context.base.href,
       one: () => 1,
     };
-    void serve('Pool', lookup, { context: { base: new URL('http://localhost') } });
+    void serve('Pool', lookup, { context: { base: new URL('http://localhost') }, methods: ['get', 'one'] });
     // @ts-expect-error the context must be what the handlers expect
-    void serve('Pool', lookup, { context: { base: 'localhost' } });
-    void serve('Pool', { none: () => undefined, optional: (input?: Item) => input?.name });
-    void serve('Pool', {
-      items: (item: Item): Promise<Item[]> => Promise.resolve([item]),
-      nothing: (): void => undefined,
-    });
+    void serve('Pool', lookup, { context: { base: 'localhost' }, methods: ['get', 'one'] });
+    void serve(
+      'Pool',
+      { none: () => undefined, optional: (input?: Item) => input?.name },
+      { methods: ['none', 'optional'] },
+    );
+    void serve(
+      'Pool',
+      {
+        items: (item: Item): Promise<Item[]> => Promise.resolve([item]),
+        nothing: (): void => undefined,
+      },
+      { methods: ['items', 'nothing'] },
+    );
   }).toBeFunction();
 });
 

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { until } from '@rserpool/testkit/until';
 import { expect, test } from 'vitest';
-import { CallError } from '../../src/index.ts';
-import type { Call, ConnectOptions, Pool } from '../../src/index.ts';
+import { CallError } from '../../src/rpc/index.ts';
+import type { Call, ConnectOptions, Pool } from '../../src/rpc/index.ts';
 import { all, servedPool } from '../calls-world.ts';
 
 type Bank = Pool<{ charge(input: object): void; price(): number }>;
@@ -13,61 +13,22 @@ async function hang({ attempt, meta }: Call): Promise<void> {
   if (attempt === 1 && 'hangs' in meta) await new Promise(() => undefined);
 }
 
-const feed = { mayEnd: false, hasEnded: false };
-
 class Cart {
   id = randomUUID();
   items: string[] = [];
-  price = 1;
-  steps = 0;
   add(item: string): void {
     this.items.push(item);
-  }
-  raise(): void {
-    this.price++;
   }
   async upload(parts: AsyncIterable<string>): Promise<void> {
     this.items.push(...(await all(parts)));
   }
   async quote(_: undefined, call: CartCall): Promise<number> {
-    return call.context.price(undefined, { parent: call });
+    return call.context.price(undefined, { signal: call.signal });
   }
   async pay(input: object, call: CartCall): Promise<void> {
-    await call.context.charge({ ...input, id: this.id }, { parent: call });
+    await call.context.charge({ ...input, id: this.id }, { key: call.key });
     await hang(call);
     if ('fails' in call.meta) throw new CallError('busy', 'try again');
-  }
-  async work(_: undefined, call: CartCall): Promise<void> {
-    const cents = await this.quote(undefined, call);
-    await call.checkpoint();
-    while (this.steps < 3) {
-      await call.context.charge({ cents }, { parent: call });
-      if (this.steps === 1) await hang(call);
-      if (call.meta['failsAt'] === String(this.steps++)) throw new CallError('no', 'as asked');
-      await call.checkpoint();
-    }
-  }
-  async *pages(continues: boolean, call: CartCall): AsyncGenerator<number> {
-    const first = continues ? call.received : 0;
-    if (first === 0) await call.context.charge({ fee: 1 }, { parent: call });
-    for (let page = first; page < 3; page++) {
-      await call.context.charge({ cents: this.price }, { parent: call });
-      yield page;
-    }
-  }
-  /** A second run knows before its first line that it continues, so it can wait for its reader. */
-  rest(_: undefined, call: CartCall): AsyncGenerator<number> {
-    return this.pricesFrom(call.received);
-  }
-  async *pricesFrom(first: number): AsyncGenerator<number> {
-    for (let page = first; page < 3; page++) yield await Promise.resolve(this.price);
-  }
-  /** It does not use the state, so it runs ahead of its reader. */
-  async *feed(_: undefined, call: CartCall): AsyncGenerator<number> {
-    await call.context.charge({ cents: 1 }, { parent: call });
-    yield 1;
-    await until(() => feed.mayEnd);
-    feed.hasEnded = true;
   }
 }
 
@@ -99,6 +60,18 @@ test('the parts of an upload belong to the history', async () => {
     await cart.upload(ReadableStream.from(['bag', item]));
     await cart.pay({});
   }
+  expect(charges.size).toBe(2);
+});
+
+test('reads, saves and the order of properties change no key', async () => {
+  const { pool, tab, charges } = await shop();
+  await tab().pay({ to: { name: 'Ann', city: 'Ulm' }, cents: 5 });
+  const page = tab();
+  await page.quote();
+  await pool.session({ from: await page.save() }).pay({ cents: 5, to: { city: 'Ulm', name: 'Ann' } });
+  expect(charges.size).toBe(1);
+  await tab().pay({ order: 1, cents: 5 }, { key: 'order 1' });
+  await tab().pay({ cents: 5, order: 1 }, { key: 'order 1' });
   expect(charges.size).toBe(2);
 });
 

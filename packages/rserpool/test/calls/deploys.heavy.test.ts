@@ -1,16 +1,17 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { connect, saveSession, serve, silent } from '../../src/index.ts';
-import type { Call, PoolElement, ServeOptions } from '../../src/index.ts';
+import { connect, saveSession, silent } from '../../src/rpc/index.ts';
+import type { PoolElement } from '../../src/index.ts';
+import type { Call } from '../../src/rpc/index.ts';
 import { deferred } from '../../../pool/src/waiting.ts';
-import { all, failureOf, servedPool } from '../calls-world.ts';
+import { all, failureOf, serveAll, servedPool, type ServerOptions } from '../calls-world.ts';
 import { startRegistrar } from '../../../pool/test/world.ts';
 
 /** A pool with one server for each version of a service. */
 async function servedVersions<H extends object>(...versions: object[]) {
   const shared = { registrars: [(await startRegistrar({ timers: {} })).asapAddress], log: silent };
   const servers: PoolElement[] = [];
-  const serveClass = async (version: object, options?: ServeOptions<object, unknown>): Promise<void> => {
-    servers.push(await serve<object>('Pool', version, { ...shared, ...options }));
+  const serveClass = async (version: object, options?: ServerOptions): Promise<void> => {
+    servers.push(await serveAll(version, { ...shared, ...options }));
   };
   const abort = (count: number): Promise<unknown> =>
     Promise.all(servers.splice(0, count).map((server) => server.abort()));

@@ -1,8 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { connect, preSharedKeyTls, serve, silent } from '../../src/index.ts';
+import { preSharedKeyTls } from '../../src/index.ts';
+import { connect, serve, silent } from '../../src/rpc/index.ts';
 import { startRegistrar } from '../../../pool/test/world.ts';
+import { key } from '../calls-world.ts';
 
 class Order {
   apples = 0;
@@ -12,12 +14,12 @@ class Order {
   }
 }
 
-const key = randomBytes(32);
+const psk = randomBytes(32);
 
 describe.each([
   ['SCTP', 'sctp:', { transport: 'sctp-udp' }],
   ['TCP', 'tcp:', { transport: 'tcp' }],
-  ['TLS', 'tls:', { tls: preSharedKeyTls({ identity: 'test', key, keyOf: () => key }) }],
+  ['TLS', 'tls:', { tls: preSharedKeyTls({ identity: 'test', key: psk, keyOf: () => psk }) }],
 ] as const)('over %s', (_name, scheme, network) => {
   test('a session outlives its server, its registrar, and its next server', async () => {
     const first = await startRegistrar(network);
@@ -25,7 +27,7 @@ describe.each([
     await until(() => second.state.ready);
     const options = { ...network, registrars: [first.asapAddress, second.asapAddress], log: silent };
     const startServer = async () => {
-      const server = await serve('orders', Order, { ...options, signals: false });
+      const server = await serve('orders', Order, { ...options, signals: false, methods: ['add'], key });
       onTestFinished(() => server.abort());
       return server;
     };

@@ -5,8 +5,9 @@ import { until } from '@rserpool/testkit/until';
 import { transformSync } from 'esbuild';
 import { expect, test, vi } from 'vitest';
 import { Handlers } from '../../src/calls/server/handlers.ts';
-import { silent } from '../../src/index.ts';
-import { servedPool } from '../calls-world.ts';
+import { silent } from '../../src/rpc/index.ts';
+import { failureOf, servedPool } from '../calls-world.ts';
+import { testPool } from '../../src/rpc/testing.ts';
 
 class Order extends EventEmitter {
   count = 0;
@@ -14,8 +15,8 @@ class Order extends EventEmitter {
     super();
     this.on('added', (count: number) => (this.count += count));
   }
-  add(_?: string, count = 1): number {
-    return this.#add(count);
+  add(): number {
+    return this.#add(1);
   }
   markPaid(): void {
     this.count = 0;
@@ -25,6 +26,13 @@ class Order extends EventEmitter {
     return this.count;
   }
 }
+
+test('only chosen methods are callable', async () => {
+  await using orders = await testPool(Order, { methods: ['add'] });
+  const order = orders.session();
+  expect([await order.add(), await order.add()]).toEqual([1, 2]);
+  expect(await failureOf(order.markPaid())).toEqual(['unknown-method', false]);
+});
 
 const handlersOf = (source: string, target: string): Handlers => {
   const { code } = transformSync(`${source}; return A`, { target, minify: target === 'es2022' });
@@ -52,7 +60,7 @@ test('private methods, accessors and static fields hide no state', () => {
 test('looking at a client or a session makes no call', async () => {
   const empty = inspect(new Proxy({}, {})); // '{}', or 'Proxy({})' in newer versions of Node
   const around = vi.fn();
-  const pool = (await servedPool(Order)).newClient({ around });
+  const pool = (await servedPool(Order, { methods: ['add'] })).newClient({ around });
   for (const object of [pool, pool.session()]) {
     expect(await Promise.resolve(object)).toBe(object);
     expect([
@@ -75,7 +83,7 @@ test('callbacks that throw are logged, and calls go on', async () => {
   const fail = (): never => {
     throw new Error('mistake');
   };
-  const { newClient, replace } = await servedPool(Order, { log, load: fail });
+  const { newClient, replace } = await servedPool(Order, { methods: ['add'], log, load: fail });
   const order = newClient({
     log,
     onFailover: fail,
@@ -89,7 +97,7 @@ test('callbacks that throw are logged, and calls go on', async () => {
 });
 
 test('a server listens for its signals only as long as it serves', async () => {
-  const { replace } = await servedPool(Order, { signals: ['SIGHUP'] });
+  const { replace } = await servedPool(Order, { methods: ['add'], signals: ['SIGHUP'] });
   const listeners = process.listenerCount('SIGHUP');
   await replace('drain', { signals: false });
   expect(process.listenerCount('SIGHUP')).toBe(listeners - 1);

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { inspect } from 'node:util';
 import { expect, test, vi } from 'vitest';
-import { CallError, saveSession } from '../../src/index.ts';
-import type { Call, ClientHook } from '../../src/index.ts';
+import { CallError, saveSession } from '../../src/rpc/index.ts';
+import type { Call, ClientHook } from '../../src/rpc/index.ts';
 import { all, failureOf, servedPool } from '../calls-world.ts';
 
 const thrownBy = (call: Promise<unknown>): Promise<CallError> =>
@@ -118,7 +118,7 @@ test("two copies of the package understand each other's errors", async () => {
   vi.resetModules();
   const { CallError: Other, errorOfCall } = await import('../../src/calls/call-error.ts');
   class SoldOut extends Other {}
-  class Broke extends CallError {}
+  class Broke extends (CallError as typeof Other) {}
   const errors = [new CallError('a', ''), new Other('a', ''), new SoldOut('a', ''), new Broke('a', '')];
   const lookalike = Object.assign(new Error(), { name: 'CallError', code: 'a' });
   const instancesOf = (Class: typeof CallError): number[] =>

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { UdpLink } from '../../../sctp/src/link/udp-link.ts';
-import { Registrar, connect, serve, silent } from '../../src/index.ts';
+import { Registrar, connect, serve, silent } from '../../src/rpc/index.ts';
 
 /** @returns how many sides of all connections are idle, during a call and after it */
 async function idleSidesWith(once: readonly 'idleSides'[]): Promise<number[]> {
@@ -10,7 +10,7 @@ async function idleSidesWith(once: readonly 'idleSides'[]): Promise<number[]> {
   const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
   const options = { registrars: [registrar.asapAddress], log: silent };
   const handlers = { idleSides };
-  const server = await serve('idle', handlers, { ...options, signals: false, once });
+  const server = await serve('idle', handlers, { ...options, signals: false, once, methods: ['idleSides'] });
   const client = connect<typeof handlers>('idle', options);
   onTestFinished(async () => {
     await client.close();

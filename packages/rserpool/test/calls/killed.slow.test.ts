@@ -1,6 +1,6 @@
 import { until } from '@rserpool/testkit/until';
 import { onTestFinished, expect, test } from 'vitest';
-import { connect } from '../../src/index.ts';
+import { connect } from '../../src/rpc/index.ts';
 import { TestProcess } from '../process.ts';
 import { startRegistrar } from '../../../pool/test/world.ts';
 

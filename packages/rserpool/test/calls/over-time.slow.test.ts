@@ -3,7 +3,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { until } from '@rserpool/testkit/until';
 import { expect, test, vi } from 'vitest';
-import type { Call } from '../../src/index.ts';
+import type { Call } from '../../src/rpc/index.ts';
 import { all, failureOf, servedPool } from '../calls-world.ts';
 
 class Counter {

@@ -1,11 +1,13 @@
 import { freePorts } from '@rserpool/testkit';
 import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { connect, serve, silent } from '../../src/index.ts';
-import type { Log, PolicyMember, PolicyModule, Registrar, ServeOptions } from '../../src/index.ts';
-import { testPool } from '../../src/testing.ts';
+import { connect, silent } from '../../src/rpc/index.ts';
+import type { PolicyMember, PolicyModule } from '../../src/index.ts';
+import type { Log, Registrar } from '../../src/rpc/index.ts';
+import { testPool } from '../../src/rpc/testing.ts';
 import { deferred } from '../../../pool/src/waiting.ts';
 import { ask, echo, newUser, startElement, startRegistrar } from '../../../pool/test/world.ts';
+import { serveAll, type ServerOptions } from '../calls-world.ts';
 
 const bytesOf = ({ policy }: Pick<PolicyMember, 'policy'>): number[] =>
   policy.name === 'other' ? [...policy.data] : [];
@@ -41,10 +43,10 @@ function untilSessions(registrar: Registrar, ...counts: number[]): Promise<void>
   return until(() => expect(reportsAt(registrar).map(([sessions]) => sessions)).toEqual(counts));
 }
 
-async function servedWithPolicy<H extends object>(handlers: H, options: ServeOptions = {}) {
+async function servedWithPolicy<H extends object>(handlers: H, options: ServerOptions = {}) {
   const registrar = await startRegistrar({ policies });
   const shared = { registrars: [registrar.asapAddress], log: silent };
-  const element = await serve<object>('Pool', handlers, {
+  const element = await serveAll(handlers, {
     ...shared,
     policyModule: shortestDelay,
     ...options,
@@ -123,7 +125,10 @@ test('serve rejects a load that the policy would not get', async () => {
 });
 
 test('testPool gives the policy to its registrar', async () => {
-  const pool = await testPool({ one: () => 1 }, { policyModule: shortestDelay, log: silent });
+  const pool = await testPool(
+    { one: () => 1 },
+    { policyModule: shortestDelay, log: silent, methods: ['one'] },
+  );
   onTestFinished(() => pool.close());
   expect(await pool.one()).toBe(1);
 });

@@ -1,7 +1,7 @@
 // A server reuses the memory of large items over TCP and TLS. No reader may see that.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Registrar, connect, serve, silent } from '../../src/index.ts';
+import { Registrar, connect, serve, silent } from '../../src/rpc/index.ts';
 
 const itemCount = 300;
 /** Runs of items with the same size and class, so that buffers fit for a while, and then do not. */
@@ -34,7 +34,7 @@ test.each([
   });
   onTestFinished(() => registrar.stop());
   const options = { transport, registrars: [registrar.asapAddress], log: silent };
-  const server = await serve('files', files, options);
+  const server = await serve('files', files, { ...options, methods: ['download'] });
   onTestFinished(() => server.abort());
   await using one = connect<typeof files>('files', options);
   await using other = connect<typeof files>('files', options);

@@ -1,11 +1,12 @@
 // Plants a marker in every secret option, in every shape, and searches errors and logs for it.
 import { inspect } from 'node:util';
-import { connect as connectBrowser } from 'rserpool/browser';
-import { handler } from 'rserpool/handler';
+import { connect as connectBrowser } from 'rserpool/rpc/browser';
+import { handler } from 'rserpool/rpc/handler';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { formatThrown } from '../../../pool/src/format-thrown.ts';
-import { connect, PoolElement, PoolUser, Registrar, saveSession, serve } from '../../src/index.ts';
-import type { Call, Log } from '../../src/index.ts';
+import { PoolElement, PoolUser } from '../../src/index.ts';
+import { connect, Registrar, saveSession, serve } from '../../src/rpc/index.ts';
+import type { Call, Log } from '../../src/rpc/index.ts';
 import { servedPool } from '../calls-world.ts';
 
 const marker = 'c0ffee';
@@ -200,4 +201,11 @@ describe('a logged exception', () => {
     );
     expect([undefined, null, 'text', 7].map(formatThrown)).toEqual(['undefined', 'null', "'text'", '7']);
   });
+});
+
+test("the browser client's errors omit the password of its URL", async () => {
+  const client = connectBrowser<{ hello(): string }>(`http://me:${password}@localhost/api`, {
+    fetch: () => Promise.resolve(new Response('', { status: 404 })),
+  });
+  await expect(client.hello()).rejects.toThrow('status 404 from http://[redacted]@localhost/api');
 });

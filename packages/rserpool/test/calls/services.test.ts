@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { CallError } from '../../src/index.ts';
-import type { Call } from '../../src/index.ts';
+import { CallError } from '../../src/rpc/index.ts';
+import type { Call } from '../../src/rpc/index.ts';
 import { deferred } from '../../../pool/src/waiting.ts';
 import { failureOf, servedPool } from '../calls-world.ts';
 

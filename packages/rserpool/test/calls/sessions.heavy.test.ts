@@ -2,9 +2,9 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
 import { stateKeys } from '../../../pool/src/pool-element/state-key-text.ts';
-import { saveSession } from '../../src/index.ts';
-import type { Call } from '../../src/index.ts';
-import { testPool } from '../../src/testing.ts';
+import { saveSession } from '../../src/rpc/index.ts';
+import type { Call } from '../../src/rpc/index.ts';
+import { testPool } from '../../src/rpc/testing.ts';
 import { failureOf, servedPool } from '../calls-world.ts';
 import { ignoreStalls } from '../../../pool/test/world.ts';
 
@@ -85,7 +85,7 @@ test('a class keeps its own method save, and an object has nothing to save', asy
       return ++this.saves;
     }
   }
-  await using drafts = await testPool(Draft);
+  await using drafts = await testPool(Draft, { methods: ['save'] });
   const draft = drafts.session();
   expect(await draft.save()).toBe(1);
   expect(await drafts.session({ from: await saveSession(draft) }).save()).toBe(2);
@@ -122,9 +122,9 @@ test('sessions share one connection, and idle ones take no room at the server', 
   expect(server.sessions.size).toBe(1);
 });
 
-test('moveAfterEachCall moves after each call', async () => {
+test('testPool moves a session after each call', async () => {
   const onFailover = vi.fn();
-  await using carts = await testPool(Cart, { moveAfterEachCall: true, client: { onFailover } });
+  await using carts = await testPool(Cart, { client: { onFailover }, methods: ['add'] });
   const cart = carts.session();
   expect([await cart.add(), ...(await Promise.all([cart.add(), cart.add()]))]).toEqual([1, 2, 3]);
   expect(onFailover).toHaveBeenCalledTimes(2);

@@ -2,17 +2,17 @@ import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import type { Call } from '../../src/index.ts';
+import type { Call } from '../../src/rpc/index.ts';
 import { all, failureOf, servedPool } from '../calls-world.ts';
 
 function chatOf(...answers: string[]) {
   return class Chat {
     history: string[] = [];
     title = '';
-    async *ask(continues: boolean, call: Call): AsyncGenerator<string> {
+    async *ask(_: undefined, call: Call): AsyncGenerator<string> {
       const { history } = this;
       const words = (answers[call.attempt - 1] ?? '').split(' ');
-      for (const word of words.slice(continues ? call.received : 0)) yield await turn(word);
+      for (const word of words) yield await turn(word);
       history.push('asked');
     }
     say(text: string): string[] {
@@ -26,14 +26,13 @@ function chatOf(...answers: string[]) {
 }
 
 test.each([
-  ['the same items', 'a b c', false, ['a', 'b', 'c']],
-  ['other items', 'x b c', false, 'stream-diverged'],
-  ['fewer items', 'a', false, 'stream-diverged'],
-  ['what follows call.received', 'x y z', true, ['a', 'b', 'z']],
-])('a stream runs again and yields %s', async (_, second, continues, expected) => {
+  ['the same items', 'a b c', ['a', 'b', 'c']],
+  ['other items', 'x b c', 'stream-diverged'],
+  ['fewer items', 'a', 'stream-diverged'],
+])('a stream runs again and yields %s', async (_, second, expected) => {
   const { pool, replace } = await servedPool(chatOf('a b c', second));
   const chat = pool.session();
-  const words = all(chat.ask(continues), (count) => count === 2 && replace('abort'));
+  const words = all(chat.ask(), (count) => count === 2 && replace('abort'));
   const hasFailed = typeof expected === 'string';
   expect(hasFailed ? (await failureOf(words))[0] : await words).toEqual(expected);
   expect(await chat.say('end')).toEqual(hasFailed ? ['', 'end'] : ['', 'asked', 'end']);
@@ -41,8 +40,8 @@ test.each([
 
 test('a stream and a call may change different fields, but not the same', async () => {
   const chat = (await servedPool(chatOf('a'))).pool.session();
-  await all(chat.ask(false), () => chat.name('title'));
-  expect(await failureOf(all(chat.ask(false), () => chat.say('said')))).toEqual(['state-conflict', false]);
+  await all(chat.ask(), () => chat.name('title'));
+  expect(await failureOf(all(chat.ask(), () => chat.say('said')))).toEqual(['state-conflict', false]);
   expect(await chat.say('end')).toEqual(['title', 'asked', 'said', 'end']);
 });
 
@@ -50,7 +49,7 @@ test('a server that drains lets a stream end, and serves the calls of its reader
   const { pool, addServer, replace } = await servedPool(chatOf('a b c', 'x y z'));
   const chat = pool.session();
   let drained;
-  const words = await all(chat.ask(false), async (count) => {
+  const words = await all(chat.ask(), async (count) => {
     if (count === 1) drained = replace('drain');
     await addServer();
     await chat.name('title');
@@ -77,7 +76,7 @@ test('a handler can return the stream of another service', async () => {
   const numbers = Array.from({ length: 100 }, (_, index) => index);
   const inner = (await servedPool({ list: () => Readable.from(numbers) })).pool;
   const { pool } = await servedPool({
-    list: (_: undefined, parent: Call) => inner.list(undefined, { parent }),
+    list: (_: undefined, { signal }: Call) => inner.list(undefined, { signal }),
   });
   expect(await all(pool.list())).toEqual(numbers);
 });

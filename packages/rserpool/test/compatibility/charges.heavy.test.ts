@@ -3,7 +3,8 @@ import { until } from '@rserpool/testkit/until';
 import { expect, test } from 'vitest';
 import { CallError } from '../../src/index.ts';
 import type { Call, ConnectOptions, Pool } from '../../src/index.ts';
-import { all, servedPool } from '../calls-world.ts';
+import { all } from '../calls-world.ts';
+import { servedPool } from './deprecated-world.ts';
 
 type Bank = Pool<{ charge(input: object): void; price(): number }>;
 type CartCall = Call<Bank>;
@@ -17,17 +18,10 @@ const feed = { mayEnd: false, hasEnded: false };
 
 class Cart {
   id = randomUUID();
-  items: string[] = [];
   price = 1;
   steps = 0;
-  add(item: string): void {
-    this.items.push(item);
-  }
   raise(): void {
     this.price++;
-  }
-  async upload(parts: AsyncIterable<string>): Promise<void> {
-    this.items.push(...(await all(parts)));
   }
   async quote(_: undefined, call: CartCall): Promise<number> {
     return call.context.price(undefined, { parent: call });

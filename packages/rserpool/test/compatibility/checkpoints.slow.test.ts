@@ -2,7 +2,8 @@ import { until } from '@rserpool/testkit/until';
 import { expect, test } from 'vitest';
 import { CallError } from '../../src/index.ts';
 import type { Call } from '../../src/index.ts';
-import { all, failureOf, servedPool } from '../calls-world.ts';
+import { all, failureOf } from '../calls-world.ts';
+import { servedPool } from './deprecated-world.ts';
 
 const never = new Promise<never>(() => undefined);
 

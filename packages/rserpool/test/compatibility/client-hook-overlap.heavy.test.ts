@@ -1,11 +1,12 @@
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { until } from '@rserpool/testkit/until';
 import { CallError } from '../../src/index.ts';
 import type { Call, ClientHook } from '../../src/index.ts';
 import { deferred } from '../../../pool/src/waiting.ts';
-import { all, failureOf, servedPool } from '../calls-world.ts';
-import { until } from '@rserpool/testkit/until';
+import { all, failureOf } from '../calls-world.ts';
+import { servedPool } from './deprecated-world.ts';
 
 async function* list(): AsyncGenerator<number> {
   for (const number of [1, 2, 3, 4]) yield await sleep(30, number);

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { CallError } from '../../src/index.ts';
 import type { Call, ClientHook } from '../../src/index.ts';
 import { deferred } from '../../../pool/src/waiting.ts';
-import { servedPool } from '../calls-world.ts';
+import { servedPool } from './deprecated-world.ts';
 
 const hedge: ClientHook = (_, next) => Promise.race([next(), next()]);
 

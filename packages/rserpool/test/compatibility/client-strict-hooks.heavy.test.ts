@@ -3,8 +3,8 @@ import { describe, expect, test, vi } from 'vitest';
 import { CallError } from '../../src/index.ts';
 import type { Call, ClientHook } from '../../src/index.ts';
 import { deferred } from '../../../pool/src/waiting.ts';
-import { servedPool } from '../calls-world.ts';
-import { errorOf, servedOrder, unavailable } from '../step-support.ts';
+import { errorOf, unavailable } from '../step-support.ts';
+import { servedOrder, servedPool } from './deprecated-world.ts';
 
 /** Applies a hook to the first call only. */
 function firstOnly(hook: ClientHook): ClientHook {

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { servedPool } from '../calls-world.ts';
+import { servedPool } from './deprecated-world.ts';
 
 test.each<[string, object, string]>([
   ['a bare signal', AbortSignal.abort(), "Pass '{ signal }'"],

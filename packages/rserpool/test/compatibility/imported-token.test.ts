@@ -1,7 +1,7 @@
 // The recipe of docs/rpc/browser.md for starting a stored session from a token.
 import { clearSession, unfinished } from 'rserpool/browser';
 import { expect, test } from 'vitest';
-import { appOf } from '../web-app.ts';
+import { appOf } from './deprecated-world.ts';
 
 test('a token that is imported at login reaches all components, and ends with the logout', async () => {
   const { open, storage } = appOf(1);

@@ -1,25 +1,16 @@
-import { type Call } from 'rserpool/handler';
+import type { Call } from 'rserpool/handler';
 import { describe, expect, test, vi } from 'vitest';
-import { deferred } from '../../../pool/src/waiting.ts';
-import { appOf, World } from '../web-app.ts';
+import type { World } from '../web-app.ts';
+import { appOf } from './deprecated-world.ts';
 
 const service = {
-  async run({ steps, resultLength = 0 }: { steps: number; resultLength?: number }, call: Call<World>) {
-    for (let at = 0; at < steps; at++)
-      await call.step(`step ${at}`, (own) => (call.context.act(own.key, at), 'x'.repeat(resultLength)));
+  async run({ steps }: { steps: number }, call: Call<World>) {
+    for (let at = 0; at < steps; at++) await call.step(`step ${at}`, (own) => call.context.act(own.key, at));
     return call.attempt;
-  },
-  /** Its first step ends only when the last one has run. */
-  async overlap(_: undefined, { step, context }: Call<World>) {
-    const released = deferred();
-    const slow = step('slow', (own) => (context.act(own.key, 'slow'), released.promise));
-    await step('quick', () => 1);
-    await step('release', () => released.resolve());
-    await slow;
   },
 };
 const siteOf = (instances: number, more = {}) =>
-  appOf<typeof service>(instances, { methods: ['run', 'overlap'], unwind: true, ...more }, service);
+  appOf<typeof service>(instances, { methods: ['run'], unwind: true, ...more }, service);
 
 describe('behind a load balancer', () => {
   test.each([

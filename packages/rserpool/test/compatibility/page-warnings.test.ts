@@ -1,6 +1,8 @@
+import { inspect } from 'node:util';
 import { connect, connect as connectBrowser, unfinished } from 'rserpool/browser';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { appOf, failureOf, url } from '../web-app.ts';
+import { failureOf, url } from '../web-app.ts';
+import { appOf } from './deprecated-world.ts';
 
 function watchWarnings(): string[] {
   const warnings: string[] = [];
@@ -74,4 +76,14 @@ test("the browser client's errors omit the credentials of its URL", async () => 
     fetch: () => Promise.resolve(new Response('', { status: 404 })),
   });
   await expect(client.hello()).rejects.toThrow('status 404 from http://[redacted]@localhost/api?[redacted]');
+});
+
+test('a text in place of the headers fails the call, and is not shown', async () => {
+  const warnings = watchWarnings();
+  const call = appOf(1)
+    .open({ headers: password as never })
+    .session()
+    .view();
+  await expect(call).rejects.toThrow('invalid headers');
+  expect(inspect([await call.catch((error: unknown) => error), warnings])).not.toContain(marker);
 });

@@ -1,30 +1,9 @@
-import { expect, onTestFinished, test } from 'vitest';
-import { connect, serve, silent } from '../../src/index.ts';
-import type { Call, PoolElement, ServeOptions } from '../../src/index.ts';
-import { all } from '../calls-world.ts';
-import { startRegistrar } from '../../../pool/test/world.ts';
-
-/** A pool with one server for each version of a service. */
-async function servedVersions<H extends object>(...versions: object[]) {
-  const shared = { registrars: [(await startRegistrar({ timers: {} })).asapAddress], log: silent };
-  const servers: PoolElement[] = [];
-  const serveClass = async (version: object, options?: ServeOptions<object, unknown>): Promise<void> => {
-    servers.push(await serve<object>('Pool', version, { ...shared, ...options }));
-  };
-  const abort = (count: number): Promise<unknown> =>
-    Promise.all(servers.splice(0, count).map((server) => server.abort()));
-  const deploy: typeof serveClass = async (version, options) => {
-    await serveClass(version, options);
-    await abort(servers.length - 1);
-  };
-  for (const version of versions) await serveClass(version);
-  const pool = connect<H>('Pool', shared);
-  onTestFinished(async () => {
-    await pool.close();
-    await abort(servers.length);
-  });
-  return { pool, serveClass, deploy };
-}
+import { setImmediate as turn } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import { connect, serve } from '../../src/index.ts';
+import type { Call } from '../../src/index.ts';
+import { all, startPool } from '../calls-world.ts';
+import { servedPool } from './deprecated-world.ts';
 
 test('a stream that runs again at a new version does not make a field of its setter', async () => {
   class Before {
@@ -51,8 +30,32 @@ test('a stream that runs again at a new version does not make a field of its set
       return this.seen;
     }
   }
-  const { pool, deploy } = await servedVersions<typeof Before>(Before);
+  const { pool, replace } = await startPool(
+    (network, version: object = Before) => serve('Pool', version, network),
+    (network) => connect<typeof Before>('Pool', network),
+  );
   const counter = pool.session();
-  expect(await all(counter.count(), (count) => count === 2 && deploy(After))).toEqual([0, 1, 2]);
+  expect(await all(counter.count(), (count) => count === 2 && replace('abort', After))).toEqual([0, 1, 2]);
   expect(await counter.view()).toEqual([2]);
+});
+
+test('a stream runs again and yields what follows call.received', async () => {
+  class Chat {
+    history: string[] = [];
+
+    async *ask(_: undefined, call: Call): AsyncGenerator<string> {
+      const { history } = this;
+      const words = call.attempt === 1 ? ['a', 'b', 'c'] : ['x', 'y', 'z'];
+      for (const word of words.slice(call.received)) yield await turn(word);
+      history.push('asked');
+    }
+    say(text: string): string[] {
+      this.history.push(text);
+      return this.history;
+    }
+  }
+  const { pool, replace } = await servedPool(Chat);
+  const chat = pool.session();
+  expect(await all(chat.ask(), (count) => count === 2 && replace('abort'))).toEqual(['a', 'b', 'z']);
+  expect(await chat.say('end')).toEqual(['asked', 'end']);
 });

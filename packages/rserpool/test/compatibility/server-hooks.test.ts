@@ -6,7 +6,8 @@ import { expect, test } from 'vitest';
 import { CallError } from '../../src/index.ts';
 import type { Call, ItemMapper, ServerHook } from '../../src/index.ts';
 import { deferred } from '../../../pool/src/waiting.ts';
-import { all, failureOf, servedPool } from '../calls-world.ts';
+import { all, failureOf } from '../calls-world.ts';
+import { servedPool } from './deprecated-world.ts';
 
 const numbers = {
   ping: () => 'pong',

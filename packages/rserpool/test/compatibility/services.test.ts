@@ -4,8 +4,9 @@ import { expect, test } from 'vitest';
 import { CallError } from '../../src/index.ts';
 import type { Call } from '../../src/index.ts';
 import { deferred } from '../../../pool/src/waiting.ts';
-import { failureOf, servedPool } from '../calls-world.ts';
+import { failureOf } from '../calls-world.ts';
 import { timeoutsByHand } from '../../../pool/test/world.ts';
+import { servedPool } from './deprecated-world.ts';
 
 test('a handler that runs again makes its calls with the same keys, in whichever order', async () => {
   const keys: string[] = [];

@@ -1,9 +1,8 @@
 import { EventEmitter } from 'node:events';
-import { randomUUID } from 'node:crypto';
 import { expect, test, vi } from 'vitest';
 import { testPool } from '../../src/testing.ts';
-import { failureOf, servedPool } from '../calls-world.ts';
-import type { Call } from '../../src/index.ts';
+import { failureOf } from '../calls-world.ts';
+import { servedPool } from './deprecated-world.ts';
 
 class Order extends EventEmitter {
   count = 0;
@@ -35,19 +34,8 @@ test("only chosen methods are callable, and never those of Node's classes", asyn
   expect(log).toHaveBeenCalledWith('info', 'every client can call', { text, pool: 'Pool' });
 });
 
-class Cart {
-  id = randomUUID();
-  count = 0;
-  add(): number {
-    return ++this.count;
-  }
-  look(_: undefined, { key }: Call): { id: string; key: string } {
-    return { id: this.id, key };
-  }
-}
-
 test('the client warns of tokens that anybody can forge', async () => {
   const log = vi.fn();
-  await (await servedPool(Cart)).newClient({ log }).session().save();
+  await (await servedPool(Order)).newClient({ log }).session().save();
   expect(log).toHaveBeenCalledWith('warn', 'tokens without a key', expect.anything());
 });

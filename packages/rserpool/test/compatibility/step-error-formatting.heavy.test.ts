@@ -3,7 +3,8 @@ import { format, inspect } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { CallError } from '../../src/index.ts';
 import { deferred } from '../../../pool/src/waiting.ts';
-import { errorOf, servedOrder, unavailable } from '../step-support.ts';
+import { errorOf, unavailable } from '../step-support.ts';
+import { servedOrder } from './deprecated-world.ts';
 
 const spread = (value: object): object => ({ ...value });
 

@@ -6,8 +6,9 @@ import { inspect } from 'node:util';
 import { describe, expect, test, vi } from 'vitest';
 import { CallError } from '../../src/index.ts';
 import type { Call } from '../../src/index.ts';
-import { errorOf, servedOrder, unavailable } from '../step-support.ts';
+import { errorOf, unavailable } from '../step-support.ts';
 import type { OrderState } from '../step-support.ts';
+import { servedOrder } from './deprecated-world.ts';
 
 describe('a result that cannot be serialised', () => {
   test.each([

@@ -1,6 +1,7 @@
 import pLimit from 'p-limit';
 import { expect, test } from 'vitest';
-import { errorOf, servedOrder, unavailable } from '../step-support.ts';
+import { errorOf, unavailable } from '../step-support.ts';
+import { servedOrder } from './deprecated-world.ts';
 
 const timeoutMs = 3_000;
 const client = { timeoutMs, silenceTimeoutMs: 60_000 };

@@ -1,7 +1,8 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { Call, ServerHook } from '../../src/index.ts';
-import { all, failureOf, servedPool } from '../calls-world.ts';
+import { all, failureOf } from '../calls-world.ts';
+import { servedPool } from './deprecated-world.ts';
 
 class Log {
   line = 0;

@@ -5,11 +5,12 @@ import { expect, onTestFinished, test } from 'vitest';
 import * as current from '../../src/index.ts';
 import type { Methods, PoolElement } from '../../src/index.ts';
 import { deferred } from '../../../pool/src/waiting.ts';
-import { all, failureOf, servedPool } from '../calls-world.ts';
+import { all, failureOf } from '../calls-world.ts';
 import { oldLibrary } from '../old-library.ts';
+import { newUser, startRegistrar } from '../../../pool/test/world.ts';
+import { servedPool } from './deprecated-world.ts';
 import { lossyValues, Money, seeHooks, seeState, seeStreams, seeValues } from './program-of-0.1.ts';
 import type { Side } from './program-of-0.1.ts';
-import { newUser, startRegistrar } from '../../../pool/test/world.ts';
 
 const sides = {
   old: { library: await oldLibrary(), options: {} },

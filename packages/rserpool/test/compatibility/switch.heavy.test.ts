@@ -4,9 +4,10 @@ import { until } from '@rserpool/testkit/until';
 import { afterEach, expect, test, vi } from 'vitest';
 import * as current from '../../src/index.ts';
 import { testPool } from '../../src/testing.ts';
-import { all, failureOf, servedPool } from '../calls-world.ts';
-import { Money, seeHooks, seeStreams } from './program-of-0.1.ts';
+import { all, failureOf } from '../calls-world.ts';
 import { newUser, startRegistrar } from '../../../pool/test/world.ts';
+import { servedPool } from './deprecated-world.ts';
+import { Money, seeHooks, seeStreams } from './program-of-0.1.ts';
 
 const earlier = { compatibility: '0.1' } as const;
 const switched = { library: current, options: earlier };

@@ -1,45 +1,15 @@
-import { once } from 'node:events';
-import type { Call } from 'rserpool';
-import { CallError } from 'rserpool/handler';
 import { testPool } from 'rserpool/testing';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { App, appOf, methods, World } from '../web-app.ts';
-
-class Shop extends App {
-  echo(value: unknown): unknown {
-    return value;
-  }
-  reject(): void {
-    this.items.push('rejected');
-    throw new CallError('sold-out', 'none left', { data: { since: new Date(0) } });
-  }
-  async hang(_: undefined, { signal }: Call): Promise<void> {
-    await once(signal, 'abort');
-  }
-  async *count(limit: number): AsyncGenerator<number> {
-    for (let at = 1; at <= limit; at++) yield await Promise.resolve(this.items.push(String(at)));
-  }
-}
+import { App, methods, World } from '../web-app.ts';
+import { appOf } from './deprecated-world.ts';
 
 async function start(client: string) {
-  const world = new World();
-  const login = { isValid: true };
-  const options = {
-    context: world,
-    methods: [...methods, 'echo', 'reject', 'hang', 'count'] as const,
-    log: () => undefined,
-    around(_: unknown, next: () => Promise<unknown>) {
-      if (!login.isValid) throw new CallError('log-in', 'log in');
-      return next();
-    },
-  };
+  const options = { strict: true, methods, context: new World(), log: () => undefined } as const;
   const patient = { timeoutMs: 60_000, silenceTimeoutMs: 60_000 };
   const pool =
-    client === 'Node'
-      ? await testPool(Shop, { ...options, strict: true, client: patient })
-      : appOf<typeof Shop>(3, options, Shop).open();
+    client === 'Node' ? await testPool(App, { ...options, client: patient }) : appOf(3, options).open();
   onTestFinished(() => pool.close());
-  return { pool, shop: pool.session(), world, login };
+  return { shop: pool.session() };
 }
 
 function watchWarnings(): () => string[] {
@@ -70,5 +40,16 @@ describe.each(['Node', 'browser'])('the %s client', (client) => {
     // Released browser clients made such calls, so it is only a warning there.
     expect(outcome === 1).toBe(client === 'browser');
     expect([outcome, ...warnings()].join()).toContain("did you mean 'timeoutMs'?");
+  });
+
+  test.each([
+    ['key', { key: 17 }],
+    ['signal', { signal: new AbortController() }],
+  ])('rejects an invalid %s by its name', async (name, options) => {
+    const { shop } = await start(client);
+    const call = Promise.resolve().then(() => shop.add('tea', options as never)); // the Node client throws synchronously
+    await expect(call).rejects.toMatchObject({ code: 'invalid-argument' });
+    await expect(call).rejects.toThrow(name);
+    expect(await shop.add('tea', null as never)).toBe(1);
   });
 });

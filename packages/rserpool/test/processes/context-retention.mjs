@@ -2,9 +2,10 @@
 // Needs --expose-gc. The argument is the transport.
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PoolElement, PoolUser, Registrar, connect, serve, silent } from 'rserpool';
-import { connect as connectBrowser } from 'rserpool/browser';
-import { handler } from 'rserpool/handler';
+import { PoolElement, PoolUser } from 'rserpool';
+import { Registrar, connect, serve, silent } from 'rserpool/rpc';
+import { connect as connectBrowser } from 'rserpool/rpc/browser';
+import { handler } from 'rserpool/rpc/handler';
 
 const storage = new AsyncLocalStorage();
 const requests = [];
@@ -30,7 +31,6 @@ const registrar = await Registrar.start({ ...common, asap: '127.0.0.1:0', enrp: 
 const network = { ...common, registrars: [registrar.asapAddress] };
 const patient = { timeoutMs: 60_000, silenceTimeoutMs: 60_000 };
 const service = {
-  strict: true,
   methods: ['add'],
   key: 'ab'.repeat(32),
   around: (_, next) => request('hook', next),

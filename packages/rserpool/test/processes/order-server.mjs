@@ -1,6 +1,6 @@
 // A server of the pool Orders, whose sessions count apples: options as JSON in the first argument. Prints a line of JSON when it serves, and
 // when a slow call begins. It leaves on SIGTERM.
-import { serve } from 'rserpool';
+import { serve } from 'rserpool/rpc';
 
 class Order {
   apples = 0;
@@ -13,5 +13,6 @@ class Order {
   }
 }
 
-const { id } = await serve('Orders', Order, JSON.parse(process.argv[2] ?? '{}'));
+const options = JSON.parse(process.argv[2] ?? '{}');
+const { id } = await serve('Orders', Order, { methods: ['add'], key: 'ab'.repeat(32), ...options });
 console.log(JSON.stringify({ serves: id }));

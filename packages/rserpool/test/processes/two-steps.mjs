@@ -1,8 +1,8 @@
 // Serves a method with two steps, the first of which reports its start. Options are JSON in the first argument.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { serve } from 'rserpool';
+import { serve } from 'rserpool/rpc';
 
-const methods = {
+const handlers = {
   async run(stepMs, call) {
     await call.step('first', () => {
       console.log(JSON.stringify({ started: 'first' }));
@@ -11,5 +11,5 @@ const methods = {
     return call.step('second', () => 'done');
   },
 };
-const server = await serve('Steps', methods, JSON.parse(process.argv[2]));
+const server = await serve('Steps', handlers, { methods: ['run'], ...JSON.parse(process.argv[2]) });
 console.log(JSON.stringify({ registered: server.id }));

@@ -4,8 +4,8 @@ import { expect, test } from 'vitest';
 
 const program = `
   import { setTimeout as sleep } from 'node:timers/promises';
-  import { connect } from 'rserpool/browser';
-  import { handler } from 'rserpool/handler';
+  import { connect } from 'rserpool/rpc/browser';
+  import { handler } from 'rserpool/rpc/handler';
 
   class Cart {
     count = 0;

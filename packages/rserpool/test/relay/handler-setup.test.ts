@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { connect } from 'rserpool/browser';
-import { handler, nodeListener } from 'rserpool/handler';
-import type { RouteHandler } from 'rserpool/handler';
+import { connect } from 'rserpool/rpc/browser';
+import { handler, nodeListener } from 'rserpool/rpc/handler';
+import type { RouteHandler } from 'rserpool/rpc/handler';
 import { expect, onTestFinished, test, vi } from 'vitest';
 
 const service = { hello: () => 'hello' };

@@ -4,8 +4,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
-import { connect } from 'rserpool/browser';
-import { nodeListener } from 'rserpool/handler';
+import { connect } from 'rserpool/rpc/browser';
+import { nodeListener } from 'rserpool/rpc/handler';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import * as logModule from '../../../pool/src/log.ts';
 

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { requestType } from '../../src/browser/protocol.ts';
-import { handler } from '../../src/handler.ts';
+import { handler } from '../../src/rpc/handler.ts';
 
 const route = handler(
   { count: (input: unknown[] | string) => input.length },

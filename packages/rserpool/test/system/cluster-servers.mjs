@@ -1,6 +1,6 @@
 import cluster from 'node:cluster';
 import { once } from 'node:events';
-import { Registrar, serve } from 'rserpool';
+import { Registrar, serve } from 'rserpool/rpc';
 
 if (cluster.isPrimary) {
   const { asapAddress } = await Registrar.start({ asap: 'tcp://127.0.0.1:0', enrp: '127.0.0.1:0' });
@@ -10,5 +10,9 @@ if (cluster.isPrimary) {
   }
   process.exit(0);
 }
-const server = await serve(process.env.POOL, { who: () => process.env.POOL }, { transport: 'tcp' });
+const server = await serve(
+  process.env.POOL,
+  { who: () => process.env.POOL },
+  { transport: 'tcp', methods: ['who'] },
+);
 process.send(server.address);

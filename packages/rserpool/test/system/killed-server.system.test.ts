@@ -5,9 +5,9 @@ import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
 
 /** With this timing, silence shows nothing within the test. */
-const start = `import { connect, serve, silent } from '${new URL('../../dist/index.js', import.meta.url).href}';
+const start = `import { connect, serve, silent } from '${new URL('../../dist/rpc/index.js', import.meta.url).href}';
   const options = { registrars: ['10.9.0.1'], log: silent, timing: { heartbeatTimeoutMs: 2_000_000 } };`;
-const server = `await serve('Pool', { get: () => 1 }, options);`;
+const server = `await serve('Pool', { get: () => 1 }, { ...options, methods: ['get'] });`;
 const clients = `setInterval(() => undefined, 1_000);
   const log = (level, event) => event === 'failover' && console.log('lost');
   for (let count = 0; count < 7; count++) await connect('Pool', { ...options, log, timeoutMs: 600_000 }).get();

@@ -9,7 +9,7 @@ import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test } from 'vitest';
 
 const libraries = {
-  'this version': new URL('../../dist/index.js', import.meta.url).href,
+  'this version': new URL('../../dist/rpc/index.js', import.meta.url).href,
   '0.4.0': pathToFileURL((await builtRelease('795df2c9')).library).href,
   '0.5.0': pathToFileURL((await builtRelease('a936db05')).library).href,
 };
@@ -32,7 +32,7 @@ const server = `import net from 'node:net';
   const block = (ms) => { for (const end = Date.now() + ms; Date.now() < end; ); };
   const closeAll = () => closers.forEach((close) => close());
   process.on('SIGUSR2', closeAll).on('SIGUSR1', () => (closeAll(), block(600)));
-  await serve('Pool', { work: () => block(3) }, options);`;
+  await serve('Pool', { work: () => block(3) }, { ...options, methods: ['work'] });`;
 
 const client = `const log = (level, event) => event === 'failover' && console.log('lost');
   const pool = connect('Pool', { ...options, log, timeoutMs: 600_000 });
@@ -126,7 +126,7 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'ss')))('a busy ser
     const serverOf = (
       priority: number,
     ): string => `const policy = { name: 'priority', priority: ${priority} };
-      await serve('Pool', { priority: () => ${priority} }, { ...options, policy });
+      await serve('Pool', { priority: () => ${priority} }, { ...options, methods: ['priority'], policy });
       console.log('serving');`;
     near.run('registrar', '--asap', near.address);
     const primary = run(far, serverOf(2));

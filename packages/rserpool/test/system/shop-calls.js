@@ -1,5 +1,5 @@
 // Calls of `serve` and `connect`, for a capture: three, a stream of two items, and one that fails.
-import { connect, serve } from 'rserpool';
+import { connect, serve } from 'rserpool/rpc';
 
 class Cart {
   items = [];
@@ -14,7 +14,11 @@ class Cart {
   }
 }
 
-const server = await serve('carts', Cart, { labels: { zone: 'süd' } });
+const server = await serve('carts', Cart, {
+  methods: ['add', 'list', 'pay'],
+  key: 'ab'.repeat(32),
+  labels: { zone: 'süd' },
+});
 const carts = connect('carts');
 const cart = carts.session();
 for (const item of ['tea', 'Käse', 'x'.repeat(40_000)]) await cart.add(item);

@@ -1,8 +1,8 @@
 import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
-import type { Call } from '../../../src/index.ts';
+import type { Call } from '../../../src/rpc/index.ts';
 import { servedPool } from '../../calls-world.ts';
-import { connect, serve, silent } from '../../../src/index.ts';
+import { connect, serve, silent } from '../../../src/rpc/index.ts';
 import { startRegistrar } from '../../../../pool/test/world.ts';
 
 function query(server: unknown): unknown {
@@ -45,7 +45,11 @@ test('calls do not run at a server of another pool', async () => {
   const common = { registrars: [registrar.asapAddress], log: silent };
   const start = async (pool: string, priority: number, options = {}) => {
     const policy = { name: 'priority', priority } as const;
-    const server = await serve(pool, { name: () => pool }, { ...common, policy, ...options });
+    const server = await serve(
+      pool,
+      { name: () => pool },
+      { ...common, policy, ...options, methods: ['name'] },
+    );
     onTestFinished(() => server.abort());
     return server;
   };

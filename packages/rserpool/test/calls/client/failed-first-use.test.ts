@@ -3,7 +3,8 @@ import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { PoolUser, Registrar, connect, serve, silent } from '../../../src/index.ts';
+import { PoolUser } from '../../../src/index.ts';
+import { Registrar, connect, serve, silent } from '../../../src/rpc/index.ts';
 import { patientTimers } from '../../../../pool/test/world.ts';
 
 const api = { double: (number: number) => 2 * number };
@@ -24,7 +25,12 @@ async function startPool() {
   const registrar = await Registrar.start({ ...secured, ...ports, timers: patientTimers });
   onTestFinished(() => registrar.stop());
   const registrars = [registrar.asapAddress];
-  const server = await serve('numbers', api, { ...secured, registrars, timeoutMs: Infinity });
+  const server = await serve('numbers', api, {
+    ...secured,
+    registrars,
+    timeoutMs: Infinity,
+    methods: ['double'],
+  });
   onTestFinished(() => server.abort());
   return {
     options: { ...shared, registrars, tlsFiles: { pskFile: clientKey } },

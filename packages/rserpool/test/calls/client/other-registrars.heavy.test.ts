@@ -2,7 +2,7 @@
 import { freePorts } from '@rserpool/testkit';
 import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
-import { connect, serve, silent } from '../../../src/index.ts';
+import { connect, serve, silent } from '../../../src/rpc/index.ts';
 import { ask, echo, newUser, startElement, startRegistrar } from '../../../../pool/test/world.ts';
 
 test('sessions, calls, resolve and watch find servers that only another registrar lists', async () => {
@@ -22,7 +22,7 @@ test('sessions, calls, resolve and watch find servers that only another registra
   const server = await serve(
     'calls',
     { one: () => 1 },
-    { registrars: [laterAddress], signals: false, log: silent },
+    { registrars: [laterAddress], signals: false, log: silent, methods: ['one'] },
   );
   onTestFinished(() => server.abort());
   expect(await result).toBe(1);

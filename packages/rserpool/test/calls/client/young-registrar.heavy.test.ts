@@ -1,7 +1,7 @@
 import { freePorts } from '@rserpool/testkit';
 import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
-import { connect, serve, silent } from '../../../src/index.ts';
+import { connect, serve, silent } from '../../../src/rpc/index.ts';
 import { ask, echo, newUser, startElement, startRegistrar } from '../../../../pool/test/world.ts';
 
 test('calls, sessions and watch keep their servers when a registrar returns without them', async () => {
@@ -15,7 +15,11 @@ test('calls, sessions and watch keep their servers when a registrar returns with
   };
   const registrars = [first.asapAddress];
   const element = await startElement([first], { ...stranded, serve: echo('old') });
-  const server = await serve('calls', { one: () => 1 }, { ...stranded, registrars, signals: false });
+  const server = await serve(
+    'calls',
+    { one: () => 1 },
+    { ...stranded, registrars, signals: false, methods: ['one'] },
+  );
   onTestFinished(() => server.abort());
   const client = { staleCacheMs: 0, retryDelayMs: 20, log: silent };
   const calls = connect<{ one: () => number }>('calls', { ...client, registrars });

@@ -1,8 +1,9 @@
 import { once } from 'node:events';
 import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
-import { connect, serve } from '../../../src/index.ts';
+import { connect, serve } from '../../../src/rpc/index.ts';
 import { newUser, startRegistrar } from '../../../../pool/test/world.ts';
+import { key } from '../../calls-world.ts';
 
 const hello = { type: 'hello', session: 'x', hasState: true, state: 0, workingMs: 1_000 };
 const call = { type: 'call', id: 1, method: 'add', attempt: 1, received: 0, taken: 0 };
@@ -20,7 +21,7 @@ class Counter {
 async function serveCounters(): Promise<{ registrars: string[] }> {
   const registrar = await startRegistrar();
   const options = { registrars: [registrar.asapAddress], log: () => undefined };
-  const element = await serve('TestPool', Counter, options);
+  const element = await serve('TestPool', Counter, { ...options, methods: ['add', 'wait'], key });
   onTestFinished(() => element.abort());
   return options;
 }

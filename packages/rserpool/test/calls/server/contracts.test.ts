@@ -1,9 +1,10 @@
 import * as v from 'valibot';
 import { expect, expectTypeOf, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
-import { connect, serve } from '../../../src/index.ts';
-import type { StandardSchema } from '../../../src/index.ts';
+import { connect, serve } from '../../../src/rpc/index.ts';
+import type { StandardSchema } from '../../../src/rpc/index.ts';
 import { startRegistrar } from '../../../../pool/test/world.ts';
+import { key } from '../../calls-world.ts';
 
 class Order {
   apples = 0;
@@ -27,6 +28,8 @@ test.each(schemas)('a wrong input does not reach its handler: %s', async (_, add
   const server = await serve('Orders', Order, {
     registrars,
     inputs: { add, each: z.object({ upTo: z.number().default(2) }) },
+    methods: ['add', 'each'],
+    key,
   });
   onTestFinished(() => server.abort());
   const orders = connect<typeof Order>('Orders', { registrars });
@@ -49,20 +52,23 @@ test.each([
   [{ ad: z.number() }, /inputs: expected one of the methods add, each, got 'ad'$/],
   [{ add: (input: unknown) => input }, /inputs\.add: expected a schema .* standardschema\.dev, got/],
 ])('mistakes are found when the server starts: %#', async (inputs, message) => {
-  await expect(serve('Orders', Order, { inputs: inputs as never })).rejects.toMatchObject({
+  await expect(
+    serve('Orders', Order, { inputs: inputs as never, methods: ['add', 'each'], key }),
+  ).rejects.toMatchObject({
     code: 'invalid-argument',
     message: expect.stringMatching(message) as unknown,
   });
 });
 
 test('a schema has to fit the class', () => {
+  const greeter = { hello: (name: string) => name };
   expectTypeOf(() => {
     // @ts-expect-error apples are a number
-    void serve('Orders', Order, { inputs: { add: z.object({ apples: z.string() }) } });
+    void serve('Orders', Order, { methods: ['add'], inputs: { add: z.object({ apples: z.string() }) } });
     // @ts-expect-error there is no such method
-    void serve('Orders', Order, { inputs: { ad: z.object({ apples: z.number() }) } });
-    void serve('greeter', { hello: (name: string) => name }, { inputs: { hello: v.string() } });
+    void serve('Orders', Order, { methods: ['add'], inputs: { ad: z.object({ apples: z.number() }) } });
+    void serve('greeter', greeter, { inputs: { hello: v.string() }, methods: ['hello'] });
     // @ts-expect-error it takes a text
-    void serve('greeter', { hello: (name: string) => name }, { inputs: { hello: v.number() } });
+    void serve('greeter', greeter, { inputs: { hello: v.number() }, methods: ['hello'] });
   }).toBeFunction();
 });

@@ -3,10 +3,11 @@ import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
 import { idText } from '@rserpool/wire';
 import { expect, test } from 'vitest';
-import { CallError } from '../../../src/index.ts';
-import type { Call, PoolElement } from '../../../src/index.ts';
+import { CallError } from '../../../src/rpc/index.ts';
+import type { PoolElement } from '../../../src/index.ts';
+import type { Call } from '../../../src/rpc/index.ts';
 import { deferred } from '../../../../pool/src/waiting.ts';
-import { all, failureOf, servedPool } from '../../calls-world.ts';
+import { all, failureOf, servedPool, withNewKey } from '../../calls-world.ts';
 
 const probes = '127.0.0.1:0';
 
@@ -162,7 +163,7 @@ test.each([
   const { pool, server } = await measuredPool({ ...handlers, work }, { labels: { host: 'web-3' } });
   await pool.hello();
   await until(async () => {
-    await expect(pool.work(undefined, { timeoutMs: 200 })).rejects.toThrow(
+    await expect(pool.work(undefined, { ...withNewKey(), timeoutMs: 200 })).rejects.toThrow(
       `server ${idText(server.id)} on web-3`,
     );
     expect((await valuesOf(server))['call_outcomes_total method="work",outcome="timeout"']).toBeGreaterThan(

@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import { freePorts } from '@rserpool/testkit';
 import { until } from '@rserpool/testkit/until';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { connect, PoolElement, Registrar, serve, silent } from '../../../src/index.ts';
+import { PoolElement } from '../../../src/index.ts';
+import { connect, Registrar, serve, silent } from '../../../src/rpc/index.ts';
 import { deferred } from '../../../../pool/src/waiting.ts';
 import { echo, startElement, startRegistrar } from '../../../../pool/test/world.ts';
 
@@ -33,7 +34,7 @@ test('a server is ready from its first registration until it leaves, with or wit
   };
   const [begun, end] = [deferred(), deferred()];
   const handlers = { work: () => (begun.resolve(), end.promise) };
-  const starting = serve('orders', handlers, options);
+  const starting = serve('orders', handlers, { ...options, methods: ['work'] });
   await until(async () => expect(await get(probes, '/readyz')).toBe('503 joining'));
   expect(await get(probes, '/healthz')).toBe('200 ok');
 

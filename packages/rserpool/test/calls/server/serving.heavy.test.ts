@@ -1,10 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
-import { connect, serve, silent } from '../../../src/index.ts';
-import type { Call, PoolElement, Registrar, ServeOptions } from '../../../src/index.ts';
+import { connect, silent } from '../../../src/rpc/index.ts';
+import type { PoolElement } from '../../../src/index.ts';
+import type { Call, Registrar } from '../../../src/rpc/index.ts';
 import { surplus } from '../../../src/calls/server/balance.ts';
 import { newUser, startRegistrar } from '../../../../pool/test/world.ts';
+import { serveAll, type ServerOptions } from '../../calls-world.ts';
 
 class Counter {
   count = 0;
@@ -13,12 +15,9 @@ class Counter {
   }
 }
 
-async function serveAt(
-  registrar: Registrar,
-  options: ServeOptions<object, string> = {},
-): Promise<PoolElement> {
+async function serveAt(registrar: Registrar, options: ServerOptions = {}): Promise<PoolElement> {
   const registrars = [registrar.asapAddress];
-  const element = await serve('Pool', Counter, { registrars, log: silent, load: () => 0, ...options });
+  const element = await serveAll(Counter, { registrars, log: silent, load: () => 0, ...options });
   onTestFinished(() => element.abort());
   return element;
 }

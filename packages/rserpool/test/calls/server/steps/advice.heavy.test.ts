@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { messageOf } from '../../../../src/calls/call-error.ts';
-import { CallError, silent } from '../../../../src/index.ts';
-import type { Call, Step } from '../../../../src/index.ts';
+import { CallError, silent } from '../../../../src/rpc/index.ts';
+import type { Call, Step } from '../../../../src/rpc/index.ts';
 import { shownOf } from '../../../../src/relay/api-error.ts';
 import { all, servedPool } from '../../../calls-world.ts';
 import { errorOf, servedOrder, unavailable } from '../../../step-support.ts';
@@ -33,7 +33,7 @@ test.each([0, 1, 2, 3].flatMap((relays) => ['directly', 'as a cause'].map((how) 
 );
 
 test.each<[RegExp, (call: Call) => Promise<unknown>]>([
-  [/cause is resolved.*if it had neither/, (call) => call.step('a', unavailable)],
+  [/cause is resolved.*repeat it to resume it/, (call) => call.step('a', unavailable)],
   [/handler is fixed.*did you mean 'retries'/, (call) => call.step('a', () => 1, { retry: 3 } as never)],
   [/must return an iterable/, (call) => all(call.stream('a', () => 5 as never))],
 ])('an unfinished call says %s', async (advice, body) => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Call } from '../../../../src/index.ts';
-import { all, failureOf, servedPool } from '../../../calls-world.ts';
+import type { Call } from '../../../../src/rpc/index.ts';
+import { all, failureOf, servedPool, withNewKey } from '../../../calls-world.ts';
 
 const patient = { timeoutMs: 100_000, silenceTimeoutMs: 100_000 };
 
@@ -55,5 +55,5 @@ test('a source that never waits lets the event loop turn', async () => {
   const { newClient } = await servedPool({
     count: async (_: undefined, { stream }: Call) => (await all(stream('ones', untilTurned))).length,
   });
-  expect(await newClient(patient).count()).toBeLessThan(100_000);
+  expect(await newClient(patient).count(undefined, withNewKey())).toBeLessThan(100_000);
 });

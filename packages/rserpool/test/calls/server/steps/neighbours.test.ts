@@ -2,13 +2,13 @@
 import { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
 import { expect, test, vi } from 'vitest';
-import { type Call, silent } from '../../../../src/index.ts';
-import { testPool } from '../../../../src/testing.ts';
+import { type Call, silent } from '../../../../src/rpc/index.ts';
+import { testPool } from '../../../../src/rpc/testing.ts';
 import { deferred } from '../../../../../pool/src/waiting.ts';
-import { servedPool } from '../../../calls-world.ts';
+import { servedPool, withNewKey } from '../../../calls-world.ts';
 
 test('an HTTP request that is an unread upload can still be answered', async () => {
-  await using pool = await testPool({ put: (data: unknown) => typeof data });
+  await using pool = await testPool({ put: (data: unknown) => typeof data }, { methods: ['put'] });
   const request = new IncomingMessage(new Socket());
   expect([await pool.put(request), await pool.put(1), request.destroyed]).toEqual([
     'object',
@@ -20,12 +20,12 @@ test('an HTTP request that is an unread upload can still be answered', async () 
 test("another pool's refusal of steps is no verdict that a handler could catch", async () => {
   await using inner = await testPool(
     { ship: (_: unknown, call: Call) => call.step(`${call.received}`, () => 1) },
-    { log: silent },
+    { log: silent, methods: ['ship'] },
   );
   const order = (_: unknown, call: Call) =>
     call.step('ship', (parent) => inner.ship(1, { parent })).catch(() => 'refunded');
-  await using outer = await testPool({ order }, { log: silent });
-  await expect(outer.order(1)).rejects.toMatchObject({ code: 'unfinished' });
+  await using outer = await testPool({ order }, { log: silent, methods: ['order'] });
+  await expect(outer.order(1, withNewKey())).rejects.toMatchObject({ code: 'unfinished' });
 });
 
 test('a reader who leaves learns of a timeout that has crossed the start of the journal', async () => {
@@ -49,7 +49,7 @@ test('a reader who leaves learns of a timeout that has crossed the start of the 
       await billed;
     },
   });
-  const items = pool.ask(undefined, { timeoutMs })[Symbol.asyncIterator]();
+  const items = pool.ask(undefined, { ...withNewKey(), timeoutMs })[Symbol.asyncIterator]();
   await items.next();
   read.resolve();
   await cancelled.promise;

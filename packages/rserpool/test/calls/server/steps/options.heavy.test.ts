@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { CallError } from '../../../../src/index.ts';
-import type { Call, Step, StepOptions } from '../../../../src/index.ts';
+import { CallError } from '../../../../src/rpc/index.ts';
+import type { Call, Step, StepOptions } from '../../../../src/rpc/index.ts';
 import { never } from '../../../../../pool/src/waiting.ts';
 import { all, servedPool } from '../../../calls-world.ts';
 import { errorOf, servedOrder, unavailable } from '../../../step-support.ts';
@@ -106,12 +106,9 @@ describe('a step that is continued two days later', () => {
     expect(await order.run()).toBe('paid');
   });
 
-  test.each([
-    [undefined, 1],
-    [3 * dayMs, 0],
-  ])('with keyTtlMs %s is repeated, with %i warnings', async (keyTtlMs, warnings) => {
-    const { order, logged } = await continueLate({ keyTtlMs });
-    expect([await order.run(), logged('old step repeated').length]).toEqual(['paid', warnings]);
+  test('is repeated within its keyTtlMs, without a warning', async () => {
+    const { order, logged } = await continueLate({ keyTtlMs: 3 * dayMs });
+    expect([await order.run(), logged('old step repeated').length]).toEqual(['paid', 0]);
   });
 });
 

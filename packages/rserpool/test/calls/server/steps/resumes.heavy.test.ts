@@ -1,8 +1,8 @@
 import { Readable } from 'node:stream';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { CallError, silent } from '../../../../src/index.ts';
-import type { Call } from '../../../../src/index.ts';
+import { CallError, silent } from '../../../../src/rpc/index.ts';
+import type { Call } from '../../../../src/rpc/index.ts';
 import { deferred } from '../../../../../pool/src/waiting.ts';
 import { all, servedPool } from '../../../calls-world.ts';
 import { errorOf, servedOrder, unavailable } from '../../../step-support.ts';
@@ -17,7 +17,7 @@ describe.each(['Node', 'browser'])('overlapping resumes of a stateless call in t
     const pool =
       client === 'Node'
         ? (await servedPool(service, options)).newClient({ silenceTimeoutMs: 60_000 })
-        : appOf<typeof service>(1, options, service).open();
+        : appOf<typeof service>(1, { ...options, owner: () => 'ada' }, service).open();
     onTestFinished(() => pool.close());
     return () => pool.run(0, { key: 'order', timeoutMs: 60_000 });
   }
@@ -73,13 +73,10 @@ test("the AbortError of another call's run leaves a call unfinished", async () =
   const charge = vi.fn();
   const login = failsOnce();
   let token: Promise<number> | undefined;
-  const { order, pool } = await servedOrder(
-    async (call) => {
-      await call.step('charge', charge);
-      await (token ??= call.step('token', login));
-    },
-    { unwind: true },
-  );
+  const { order, pool } = await servedOrder(async (call) => {
+    await call.step('charge', charge);
+    await (token ??= call.step('token', login));
+  });
   await errorOf(pool.session().run(0));
   expect((await errorOf(order.run(0))).unfinished).toBe(true);
   token = undefined;

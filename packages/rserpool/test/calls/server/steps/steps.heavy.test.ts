@@ -2,11 +2,11 @@ import { randomUUID } from 'node:crypto';
 import { setImmediate as turn } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, test, vi } from 'vitest';
-import { CallError, silent } from '../../../../src/index.ts';
-import type { Call, ServerHook } from '../../../../src/index.ts';
-import { testPool } from '../../../../src/testing.ts';
+import { CallError, silent } from '../../../../src/rpc/index.ts';
+import type { Call, ServerHook } from '../../../../src/rpc/index.ts';
+import { testPool } from '../../../../src/rpc/testing.ts';
 import { deferred } from '../../../../../pool/src/waiting.ts';
-import { all, failureOf, servedPool } from '../../../calls-world.ts';
+import { all, failureOf, servedPool, withNewKey } from '../../../calls-world.ts';
 
 const never = new Promise<never>(() => undefined);
 
@@ -213,7 +213,7 @@ describe('a call with steps', () => {
         return order;
       },
     });
-    expect(await pool.race()).toEqual(['fast', 'slow']);
+    expect(await pool.race(undefined, withNewKey())).toEqual(['fast', 'slow']);
   });
 
   test('gives another pool one key, whatever a second run sends', async () => {
@@ -228,21 +228,20 @@ describe('a call with steps', () => {
         }),
       twice: (_: undefined, { step }: Call) =>
         step('both', (parent) => bank.charge(1, { parent }).then(() => bank.charge(2, { parent }))),
-      outer: (_: undefined, parent: Call) => parent.step('a', () => bank.charge(1, { parent })),
+      outer: (_: undefined, call: Call) => call.step('a', () => bank.charge(1, { parent: call as never })),
     });
-    expect([await pool.pay(), keys.size]).toEqual([2, 1]);
-    await expect(pool.twice()).rejects.toThrow('a step of its own');
-    await expect(pool.outer()).rejects.toThrow('{ parent: step }');
+    expect([await pool.pay(undefined, withNewKey()), keys.size]).toEqual([2, 1]);
+    await expect(pool.twice(undefined, withNewKey())).rejects.toThrow('a step of its own');
+    await expect(pool.outer(undefined, withNewKey())).rejects.toThrow('{ parent: step }');
   });
 
   test.each<[string, (call: Call) => Promise<unknown>]>([
     ['used twice', ({ step }) => Promise.all([step('a', () => 1), step('a', () => 2)])],
     ['call.received', ({ step, received }) => step('a', () => received)],
-    ['call.checkpoint', (call) => call.step('a', () => 1).then(call.checkpoint)],
-    ["step 'a': value", ({ step }) => step('a', () => () => 1)],
+    ["step 'a': result", ({ step }) => step('a', () => () => 1)],
   ])('fails at once, and says: %s', async (text, run) => {
     const { pool } = await servedPool({ run: (_: undefined, call: Call) => run(call).catch(() => 'caught') });
-    await expect(pool.run()).rejects.toThrow(text);
+    await expect(pool.run(undefined, withNewKey())).rejects.toThrow(text);
   });
 });
 
@@ -277,7 +276,7 @@ async function agent(pause?: (at: number) => unknown) {
       return this.words;
     }
   }
-  const { pool, replace } = await servedPool(Agent, { strict: true, methods: ['ask', 'view'] });
+  const { pool, replace } = await servedPool(Agent, { methods: ['ask', 'view'] });
   return { chat: pool.session(), replace, bills, tools, made };
 }
 
@@ -362,12 +361,12 @@ describe('a stream with steps', () => {
           }
         }
       }
-      const options = { strict: true, methods: ['count'] };
+      const options = { methods: ['count'] };
       const meter =
         kind === 'class'
           ? (await servedPool(Meter, options)).pool.session()
           : (await servedPool(new Meter(), options)).pool;
-      for await (const count of meter.count()) if (count === 3) break;
+      for await (const count of meter.count(undefined, withNewKey())) if (count === 3) break;
       await until(() => bills.length > 0);
       expect(bills).toEqual([3]);
     },
@@ -400,7 +399,10 @@ test('testPool replays each call, and names the step of a breach', async () => {
       await all(stream('model', () => [randomUUID(), randomUUID()]));
     }
   }
-  await using pool = await testPool(Breaches, { log: silent });
+  await using pool = await testPool(Breaches, {
+    log: silent,
+    methods: ['right', 'field', 'clock', 'variable', 'source'],
+  });
   expect([await all(pool.session().right()), runs]).toEqual([[0, 1, 2], 1]);
   await expect(pool.session().field()).rejects.toThrow("at the value of step 'add'");
   await expect(pool.session().clock()).rejects.toThrow("at step 'second'");

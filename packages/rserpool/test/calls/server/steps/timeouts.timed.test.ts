@@ -2,10 +2,10 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { connect } from '../../../../src/index.ts';
-import type { Call } from '../../../../src/index.ts';
+import { connect } from '../../../../src/rpc/index.ts';
+import type { Call } from '../../../../src/rpc/index.ts';
 import { deferred, never } from '../../../../../pool/src/waiting.ts';
-import { servedPool } from '../../../calls-world.ts';
+import { servedPool, withNewKey } from '../../../calls-world.ts';
 import { TestProcess } from '../../../process.ts';
 import { errorOf, servedOrder, unavailable } from '../../../step-support.ts';
 import { appOf } from '../../../web-app.ts';
@@ -31,14 +31,16 @@ test("a step's own limits hold the default timeout of both clients, but not a ca
       call.step('report', slowly, patient).then(never),
   };
   const browserOf = (instances: number) =>
-    appOf<typeof reports>(instances, { methods: Object.keys(reports) }, reports).open(client);
+    appOf<typeof reports>(instances, { methods: Object.keys(reports), owner: () => 'ada' }, reports).open(
+      client,
+    );
   const pools = [(await servedPool(reports)).newClient(client), browserOf(1), browserOf(Infinity)];
   const outcomes = pools.map((pool) =>
     Promise.all([
-      pool.slow(),
-      pool.flaky(),
-      errorOf(pool.hangsLater()),
-      errorOf(pool.slow(undefined, { timeoutMs })),
+      pool.slow(undefined, withNewKey()),
+      pool.flaky(undefined, withNewKey()),
+      errorOf(pool.hangsLater(undefined, withNewKey())),
+      errorOf(pool.slow(undefined, { ...withNewKey(), timeoutMs })),
     ]),
   );
   const timedOut = { code: 'timeout' };
@@ -53,7 +55,7 @@ test("a step that ends while the client's event loop is blocked restarts the def
   await server.report();
   const pool = connect<{ run(stepMs: number): string }>('Steps', { registrars, ...client });
   onTestFinished(() => pool.close());
-  const result = pool.run(500);
+  const result = pool.run(500, withNewKey());
   await server.report();
   await nextTurn();
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, timeoutMs + 200);
@@ -97,9 +99,8 @@ test('a step with timeoutMs is recorded although a parallel step has failed', as
 test('unwinding does not release a resource that a running step still uses', async () => {
   const events: string[] = [];
   const query = () => (events.push('start'), slowly().then(() => events.push('end')));
-  const { pool, order } = await servedOrder(
-    (call) => call.step('query', query).finally(() => events.push('release')),
-    { unwind: true },
+  const { pool, order } = await servedOrder((call) =>
+    call.step('query', query).finally(() => events.push('release')),
   );
   await Promise.all([errorOf(order.run()), until(() => events.length > 0).then(() => pool.close())]);
   await until(() => events.length === 3);

@@ -2,22 +2,19 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
 import pLimit from 'p-limit';
 import { describe, expect, test, vi } from 'vitest';
-import { silent } from '../../../../src/index.ts';
-import type { Call, ServerHook } from '../../../../src/index.ts';
-import { testPool } from '../../../../src/testing.ts';
+import { silent } from '../../../../src/rpc/index.ts';
+import type { Call, ServerHook } from '../../../../src/rpc/index.ts';
+import { testPool } from '../../../../src/rpc/testing.ts';
 import { deferred } from '../../../../../pool/src/waiting.ts';
-import { all, servedPool } from '../../../calls-world.ts';
+import { all, servedPool, withNewKey } from '../../../calls-world.ts';
 import { errorOf, servedOrder, unavailable } from '../../../step-support.ts';
 
-const unwind = { unwind: true };
-
-describe('with unwind, a discarded run', () => {
+describe('a discarded run', () => {
   test("frees a limiter for other users, and starts none of its queue's steps", async () => {
     const limit = pLimit(1);
     const convert = vi.fn(() => Promise.resolve(1)).mockImplementationOnce(unavailable);
-    const { pool } = await servedOrder(
-      (call) => Promise.all(['a', 'b', 'c'].map((name) => limit(() => call.step(name, convert)))),
-      unwind,
+    const { pool } = await servedOrder((call) =>
+      Promise.all(['a', 'b', 'c'].map((name) => limit(() => call.step(name, convert)))),
     );
     const outcomes = await Promise.allSettled(Array.from({ length: 5 }, () => pool.session().run()));
     expect([
@@ -48,7 +45,7 @@ describe('with unwind, a discarded run', () => {
             if (how === 'throws') throw error;
           }
         },
-        { ...unwind, around },
+        { around },
       );
       await order.run();
       expect([await order.view(), refund.mock.calls]).toEqual(['shipped', []]);
@@ -59,7 +56,7 @@ describe('with unwind, a discarded run', () => {
     let rejections = 0;
     const { order, logged } = await servedOrder(async (call) => {
       for (;;) await call.step('ship', unavailable).catch(() => rejections++);
-    }, unwind);
+    });
     expect((await errorOf(order.run())).code).toBe('unfinished');
     await until(() => logged('run does not unwind').length > 0);
     expect(rejections).toBe(100);
@@ -67,7 +64,7 @@ describe('with unwind, a discarded run', () => {
 
   test('that never got to start its first step unwinds too', async () => {
     const release = vi.fn();
-    const { order } = await servedOrder((call) => call.step('ship', unavailable).finally(release), unwind);
+    const { order } = await servedOrder((call) => call.step('ship', unavailable).finally(release));
     await errorOf(order.run('first'));
     await expect(order.run('second')).rejects.toThrow('other calls can only read');
     await until(() => release.mock.calls.length === 2);
@@ -90,14 +87,14 @@ describe('with unwind, a discarded run', () => {
         return this.words;
       }
     }
-    const chat = (await servedPool(Chat, unwind)).pool.session();
+    const chat = (await servedPool(Chat)).pool.session();
     for await (const words of chat.ask()) if (words === 3) break;
     expect([await chat.view(), locks]).toEqual([3, 0]);
   });
 });
 
 describe('interruptSteps', () => {
-  const options = { ...unwind, interruptSteps: true, log: silent };
+  const options = { interruptSteps: true, log: silent };
 
   test('runs each step twice with one key, and changes no result', async () => {
     const runs = new Map<string, number>();
@@ -111,7 +108,7 @@ describe('interruptSteps', () => {
         yield* call.stream('track', (step) => (count(step), [7, 8, 9].slice(step.parts.length)));
       }
     }
-    await using pool = await testPool(Order, options);
+    await using pool = await testPool(Order, { ...options, methods: ['run'] });
     expect([await all(pool.session().run()), [...runs.values()]]).toEqual([
       [1, 7, 8, 9],
       [2, 2, 2, 2],
@@ -121,8 +118,10 @@ describe('interruptSteps', () => {
   test('rejects a step name that changes in each run', async () => {
     let runs = 0;
     const pay = (_: undefined, call: Call) => call.step(`charge ${++runs}`, () => 1);
-    await using pool = await testPool({ pay }, options);
-    await expect(pool.pay()).rejects.toThrow("reaches step 'charge 102' instead of step 'charge 101'");
+    await using pool = await testPool({ pay }, { ...options, methods: ['pay'] });
+    await expect(pool.pay(undefined, withNewKey())).rejects.toThrow(
+      "reaches step 'charge 102' instead of step 'charge 101'",
+    );
   });
 
   test('accepts a branch that is delayed after an interruption', async () => {
@@ -132,8 +131,8 @@ describe('interruptSteps', () => {
       if (++runs > 1) await first; // as behind a limiter that has one slot left
       return Promise.all([first, call.step('second', () => 2)]);
     }
-    await using pool = await testPool({ copy }, options);
-    expect(await pool.copy()).toEqual([1, 2]);
+    await using pool = await testPool({ copy }, { ...options, methods: ['copy'] });
+    expect(await pool.copy(undefined, withNewKey())).toEqual([1, 2]);
   });
 
   test('rejects a field that is set inside an earlier step', async () => {
@@ -144,7 +143,7 @@ describe('interruptSteps', () => {
         await call.step('ship', () => 1);
       }
     }
-    await using pool = await testPool(Order, options);
+    await using pool = await testPool(Order, { ...options, methods: ['run'] });
     await expect(pool.session().run()).rejects.toThrow('not deterministic');
   });
 
@@ -155,8 +154,8 @@ describe('interruptSteps', () => {
       for (const row of ['debit', 'credit']) await call.step(row, () => void transaction.push(row));
       committed.push(...transaction);
     }
-    await using pool = await testPool({ transfer }, options);
-    await pool.transfer();
+    await using pool = await testPool({ transfer }, { ...options, methods: ['transfer'] });
+    await pool.transfer(undefined, withNewKey());
     expect(committed).toEqual(['credit']);
   });
 });
