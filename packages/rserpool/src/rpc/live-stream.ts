@@ -25,7 +25,7 @@ import { declareLive } from '../calls/server/handler-call.ts';
  * };
  * ```
  */
-export function liveStream(call: Call<unknown>): void {
+export function liveStream(call: Call): void {
   const declare: unknown = Reflect.get(Object(call) as object, declareLive);
   if (typeof declare !== 'function')
     throw new TypeError(

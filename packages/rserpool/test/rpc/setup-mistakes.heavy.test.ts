@@ -58,7 +58,7 @@ test('both sides advise connect to a message client at an RPC pool', async () =>
   await until(() => client.warnings.some((text) => text.includes('rejected')));
   expect(server.warnings[0]).toContain("Use 'connect'");
   expect(client.warnings.at(-1)).toContain("if they serve RPC, use 'connect'");
-  await session.abort();
+  session.abort();
 });
 
 const otherKey = 'cd'.repeat(32);
