@@ -67,7 +67,7 @@ export { noKey, stateKeys } from './pool-element/state-key-text.ts';
 export type { Keys } from './pool-element/state-key-text.ts';
 export type { ElementAttempts } from './pool-user/element-attempts.ts';
 export { poolUserChecks } from './pool-user/pool-user.ts';
-export { warnAboutMisspeltVariables } from './options/misspelt-variables.ts';
+export { misspeltVariableTexts, warnAboutMisspeltVariables } from './options/misspelt-variables.ts';
 export { credentialStateKey, whyNoStateKey } from './security/credential-files.ts';
 export { deferred, never, spread, waitAtMost } from './waiting.ts';
 export type { Deferred } from './waiting.ts';

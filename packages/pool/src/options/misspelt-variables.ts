@@ -14,19 +14,24 @@ const synonyms: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Warns about each variable that looks like a misspelling of one that this process would read, and that is not set.
+ * Returns a sentence for each variable that looks like a misspelling of one that this process would read, and that is not set.
  * @param wanted as on the command line: `tls-key`
  * @param known further names that are no mistake
  * @internal
  */
-export function warnAboutMisspeltVariables(wanted: readonly string[], known: readonly string[] = []): void {
+export function misspeltVariableTexts(wanted: readonly string[], known: readonly string[] = []): string[] {
   const correct = new Set([...wanted, ...known].map(variableName));
-  for (const variable of variablesOfProcess()) {
-    if (correct.has(variable) || variable === jobVariable) continue;
+  return variablesOfProcess().flatMap((variable) => {
+    if (correct.has(variable) || variable === jobVariable) return [];
     const meant = meantVariable(variable, wanted);
-    if (meant !== undefined && process.env[meant] === undefined)
-      warnOnce(`the environment variable ${variable} is ignored. Did you mean ${meant}?`, 'Warning');
-  }
+    if (meant === undefined || process.env[meant] !== undefined) return [];
+    return `the environment variable ${variable} is ignored. Did you mean ${meant}?`;
+  });
+}
+
+/** Emits each of {@link misspeltVariableTexts} as a warning of the process, once. @internal */
+export function warnAboutMisspeltVariables(wanted: readonly string[], known: readonly string[] = []): void {
+  for (const text of misspeltVariableTexts(wanted, known)) warnOnce(text, 'Warning');
 }
 
 /** The two parts are compared separately, since the long common prefix would make any two short names look alike. */

@@ -40,6 +40,17 @@ test.each([
   await expect(serve('P', Counter, options)).rejects.toThrow(text);
 });
 
+test.each([
+  ['RSERPOOL_KEYS', 'RSERPOOL_KEY'],
+  ['RSERPOOL_CREDENTIALS', 'RSERPOOL_CREDENTIAL'],
+])('the error for a missing key names the misspelt variable %s', async (variable, meant) => {
+  vi.stubEnv(variable, key);
+  await expect(serve('P', Counter, options)).rejects.toThrow(
+    `${variable} is ignored. Did you mean ${meant}?`,
+  );
+  await expect(serve('P', Counter, { ...options, environment: false })).rejects.toThrow('Make one with');
+});
+
 test('a process with TLS says that its registrar needs TLS too', async () => {
   const psk = Buffer.from(key, 'hex');
   const tls = preSharedKeyTls({ identity: 'test', key: psk, keyOf: () => psk });

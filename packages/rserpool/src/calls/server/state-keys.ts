@@ -4,6 +4,7 @@ import { ErrorCode, RSerPoolError } from '@rserpool/pool';
 import type { Log } from '@rserpool/pool';
 import {
   credentialStateKey,
+  misspeltVariableTexts,
   noKey,
   readVariable,
   stateKeys,
@@ -27,6 +28,7 @@ export class StateKeys implements StateSealing {
   readonly servers = new Set<CallServer>();
   keys: Keys;
   readonly #followsCredential: boolean;
+  readonly #readsEnvironment: boolean;
   /** The folder in which the keys were looked for. */
   readonly #credential: string | undefined;
 
@@ -36,15 +38,19 @@ export class StateKeys implements StateSealing {
     this.poolHandle = poolHandle(pool);
     this.maxTokenAgeMs = options.maxTokenAgeMs ?? Infinity;
     this.#followsCredential = key === '';
-    if (key === '' && options.environment !== false) warnAboutMisspeltVariables(['key']);
+    this.#readsEnvironment = options.environment !== false;
+    if (key === '' && this.#readsEnvironment) warnAboutMisspeltVariables(['key']);
     this.#credential = key === '' ? withEnvironment(options).credential : undefined;
     this.keys = stateKeys(key || (credentialStateKey({ credential: this.#credential }) ?? ''));
   }
 
   /** What to do if there is no key. It can name a folder, so it is not for clients. */
   get advice(): string {
-    if (this.#credential === undefined) return makeKeyAdvice;
-    return `It has none, because ${whyNoStateKey(this.#credential)}. With your own certificates, set RSERPOOL_KEY instead`;
+    if (this.#credential !== undefined)
+      return `It has none, because ${whyNoStateKey(this.#credential)}. With your own certificates, set RSERPOOL_KEY instead`;
+    // An uncaught error ends the process before Node has printed the warning about such a variable.
+    const [misspelling] = this.#readsEnvironment ? misspeltVariableTexts(['key', 'credential']) : [];
+    return misspelling === undefined ? makeKeyAdvice : `It has none, and ${misspelling}`;
   }
 
   get isKeyless(): boolean {
