@@ -36,8 +36,8 @@ export interface TestPoolOptions<H = object, Context = never> extends ServeOptio
    */
   readonly interruptSteps?: boolean | undefined;
   /**
-   * Gives the client's methods the input types of the schemas in `inputs`, as `connect<typeof server>` does. A test can then leave out a
-   * field that has a default. It affects only types. Default false: the methods have the parameter types of the handlers.
+   * Lets the client's methods accept the input types of the schemas in `inputs`, besides the parameter types of the handlers. A test can
+   * then leave out a field that has a default. It affects only types. Default false.
    */
   readonly schemaTypes?: boolean | undefined;
   /** Options for the `connect` of the returned client. */

@@ -195,3 +195,38 @@ test.each([
   };
   await expect(read()).rejects.toThrow(text);
 });
+
+test.each([
+  ['survives five crashes if it begins with a snapshot', ['snapshot'], 'event'],
+  ['gives up after five crashes otherwise', [], 'gave-up'],
+])('a subscription without events %s', async (_, snapshot, expected) => {
+  const bus = new Bus();
+  const service = {
+    async *alerts(_input: undefined, call: Call<Bus>): AsyncGenerator<unknown> {
+      liveStream(call);
+      const events = on(bus, 'alert', { signal: call.signal });
+      yield* snapshot;
+      bus.subscriptions++;
+      yield* events;
+    },
+  };
+  const { pool, deploy } = await rpcPool(service, { context: bus });
+  const got: unknown[] = [];
+  const outcome = (async () => {
+    for await (const item of pool.alerts()) {
+      if (item !== 'snapshot') return 'event';
+      got.push(item);
+    }
+    return 'ended';
+  })().catch((error: unknown) => (error as { code: string }).code);
+  const untilRun = (run: number): Promise<unknown> =>
+    until(() => bus.subscriptions === run && got.length === run * snapshot.length);
+  let run = 1;
+  for (; run <= 5; run++) {
+    await untilRun(run);
+    await deploy(service);
+  }
+  if (snapshot.length > 0) await untilRun(run);
+  bus.emit('alert');
+  expect(await outcome).toBe(expected);
+});
