@@ -38,8 +38,8 @@ const pages = [
 const runtime = process.env['TEST_RUNTIME'] ?? 'node';
 /** Runs the commands that name no machine. */
 const workstation = '10.0.0.9';
-/** Any operation prints this once it has waited for 1.5 s, which on a busy machine it may. */
-const waitingNotice = /^rserpool: .*; still trying.*\n/gm;
+/** Any operation prints this once it has waited for 1.5 s, which on a busy machine it may. The command logs it as JSON. */
+const waitingNotice = /^(rserpool: |\{"level":).*; still trying.*\n/gm;
 /** Only ends what hangs. */
 const limitMs = 480_000;
 
