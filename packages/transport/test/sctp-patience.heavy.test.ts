@@ -72,6 +72,17 @@ describe.each(['endA', 'endZ'] as const)('%s gives up a silent peer', (side) => 
     );
   });
 
+  test.each([
+    ['sending once', 3_000, 5_000],
+    ['sending all the time', 3_000, 5_000],
+    ['closing with data', 3_000, 5_000],
+    ['idle', 6_000, 11_000],
+  ])('over one network with the default timing, when %s, after %i to %i ms', (activity, leastMs, mostMs) => {
+    const timesMs = timesToGiveUpMs(activity, { homes: 1, side });
+    expect(Math.min(...timesMs)).toBeGreaterThanOrEqual(leastMs);
+    expect(Math.max(...timesMs)).toBeLessThanOrEqual(mostMs);
+  });
+
   describe.each([2, 3])('over %i networks', (homes) => {
     test.each([
       ['default', 'idle', 6_000, 11_000],
