@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import * as current from 'rserpool';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { CallServer } from '../../call-engine/src/index.ts';
 import { noOpenssl, TestAuthority } from '../../cli/test/test-certificates.ts';
 import { NodeHost } from '../../pool/src/network/node-host.ts';
 import { oldLibrary } from '../../rserpool/test/old-library.ts';
@@ -176,6 +177,49 @@ test("every drain has the server's own limit, and a server that finishes a call 
   calls[0]?.();
   await Promise.all([paid, leaving, draining]);
   await untilListed(registrar, []);
+});
+
+test('by default, serve drains for 10 seconds: calls get 8 of them, and streams 5', async () => {
+  const registrar = await startRegistrar(current);
+  const common = { log, registrars: [registrar.asapAddress], timeoutMs: 600_000 };
+  const calls: (() => void)[] = [];
+  const handlers = { pay: () => new Promise<void>((resolve) => calls.push(resolve)) };
+  const server = await serve('web', handlers, { ...common, once: ['pay'], signals: false });
+  onTestFinished(() => server.abort());
+  const client = connect<typeof handlers>('web', common);
+  onTestFinished(() => client.close());
+  const paid = client.pay();
+  await vi.waitFor(() => expect(calls).toHaveLength(1), waiting);
+  const timers = vi.spyOn(NodeHost.prototype, 'setTimer');
+  const leave = vi.spyOn(CallServer.prototype, 'leave');
+  onTestFinished(() => void vi.restoreAllMocks());
+  const leaving = server.drain();
+  await vi.waitFor(() => expect(leave.mock.calls).toEqual([[5_000]]), waiting);
+  expect(timers.mock.calls.map(([delayMs]) => delayMs)).toContain(8_000);
+  calls[0]?.();
+  await Promise.all([paid, leaving]);
+});
+
+test.skipIf(noOpenssl)('the state expired hides sick, and drained hides expired', async () => {
+  const authority = new TestAuthority('authority');
+  onTestFinished(() => authority.remove());
+  const tlsFiles = { ...authority.certify('anybody', 'IP:127.0.0.1'), ca: authority.certificate };
+  const registrar = await startRegistrar(current, { tlsFiles });
+  let isHealthy = true;
+  const element = await register(registrar, { tlsFiles, healthy: () => isHealthy });
+  const untilState = (state: string): Promise<void> =>
+    vi.waitFor(
+      () => expect([element.status.state, registrar.servers[0]?.state]).toEqual([state, state]),
+      waiting,
+    );
+  const expiresAtMs = registrar.servers[0]?.description?.certificateExpiresAtMs ?? 0;
+  isHealthy = false;
+  await untilState('sick');
+  vi.useFakeTimers({ toFake: ['Date'], now: expiresAtMs + 1_000, shouldAdvanceTime: true });
+  onTestFinished(() => void vi.useRealTimers());
+  await untilState('expired');
+  await drainServers({ registrars: [registrar.enrpAddress], pool: 'web', tlsFiles, log });
+  await untilState('drained');
 });
 
 test.skipIf(noOpenssl)(

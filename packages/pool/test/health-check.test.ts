@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { NodeHost, silent } from '../src/index.ts';
 import { sicknesses } from '../src/pool-element/health-check.ts';
 import { never } from '../src/waiting.ts';
@@ -46,4 +46,45 @@ test('the sessions of a sick server move to another one', async () => {
   isHealthy = false;
   await once(session, 'failover');
   expect(await ask(session, 'b')).toBe('second:b');
+});
+
+/** Replaces the test runner's listeners until the test ends. Node raises an unhandled rejection as an uncaught exception. */
+function nextUncaughtError(): Promise<unknown> {
+  const emitter: NodeJS.EventEmitter = process;
+  return new Promise((resolve) => {
+    for (const event of ['uncaughtException', 'unhandledRejection']) {
+      const listeners = emitter.listeners(event) as (() => void)[];
+      emitter.removeAllListeners(event).on(event, resolve);
+      onTestFinished(() => {
+        emitter.off(event, resolve);
+        for (const listener of listeners) emitter.on(event, listener);
+      });
+    }
+  });
+}
+
+test.each([
+  ['event', 'falls sick'],
+  ['health', 'falls sick'],
+  ['health', 'recovers'],
+] as const)("the error of a listener for '%s' is uncaught when a server %s", async (event, change) => {
+  let isHealthy = true;
+  const element = await startElement([await startRegistrar()], {
+    serve: never,
+    healthy: () => isHealthy,
+    healthCheckIntervalMs: 5,
+    healthCheckTimeoutMs: 60_000,
+    log: silent,
+  });
+  if (change === 'recovers') {
+    isHealthy = false;
+    await once(element, 'health');
+  }
+  const bug = new Error('a bug in the listener');
+  const uncaught = nextUncaughtError();
+  element.once(event, () => {
+    throw bug;
+  });
+  isHealthy = !isHealthy;
+  expect(await uncaught).toBe(bug);
 });

@@ -75,6 +75,17 @@ test('every class reads the environment, and options take precedence', async () 
     expect(await newUser([registrar], options).resolve('TestPool')).toHaveLength(1);
 });
 
+test('RSERPOOL_PREFER_LABEL prefers matching servers, and falls back to others', async () => {
+  const registrars = [await startRegistrar()];
+  await startElement(registrars, { serve: echo('F'), labels: { zone: 'far' } });
+  const near = await startElement(registrars, { serve: echo('N'), labels: { zone: 'near' } });
+  vi.stubEnv('RSERPOOL_PREFER_LABEL', 'zone=near');
+  const user = newUser(registrars);
+  expect(await answersOf(user, 4)).toBe('NNNN');
+  await near.abort();
+  expect(await answersOf(user, 1)).toBe('F');
+});
+
 test('servers and clients pass over a registrar of another scope', async () => {
   const staging = await startRegistrar({ scope: 'staging', log: silent });
   const production = await startRegistrar({ scope: 'production' });
@@ -85,6 +96,12 @@ test('servers and clients pass over a registrar of another scope', async () => {
     expect(await answersOf(newUser([staging, production], options), 1)).toBe('P');
   }
   expect(staging.state.pools[0]?.elements).toHaveLength(1);
+});
+
+test('a client uses a server of another scope if their registrar has none', async () => {
+  const registrars = [await startRegistrar({ log: silent })];
+  await startElement(registrars, { scope: 'staging', serve: echo('S'), log: silent });
+  expect(await answersOf(newUser(registrars, { scope: 'production', log: silent }), 1)).toBe('S');
 });
 
 test.each<[unknown, string]>([

@@ -57,6 +57,23 @@ test('with commits, a buffer can be reused at once, although its data is needed 
   expect((await read(third)).text()).toBe('sent');
 });
 
+test('session.state holds the restored state, and a commit does not change it', async () => {
+  const { session, nextServed } = await startPool(true);
+  async function commitState(served: ServedSession, state: string): Promise<void> {
+    const reply = session.request('next');
+    await served.commit(await read(served), { state: Buffer.from(state), reply: 'done' });
+    await reply;
+  }
+  const first = await nextServed();
+  await commitState(first, 'one');
+  expect(first.state).toBeUndefined();
+  first.abort();
+
+  const second = await nextServed();
+  await commitState(second, 'two');
+  expect(Buffer.from(second.state ?? []).toString()).toBe('one');
+});
+
 describe.each([true, false])('with commits: %s', (commits) => {
   test('a message has from 1 byte to 1 MiB', async () => {
     const { session, nextServed } = await startPool(commits);
