@@ -1,5 +1,7 @@
 import { createServer } from 'node:http';
-import { expect, test, vi } from 'vitest';
+import { syncBuiltinESMExports } from 'node:module';
+import os from 'node:os';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { commandLoad, httpCheck, machineLoad, serverCheck, ServerMonitor } from '../src/index.ts';
 import { parseLoad } from '../src/register/load.ts';
 import { closedPort, listen } from './pools.ts';
@@ -16,6 +18,28 @@ test('loads stay within 0 and 1', async () => {
   expect(await commandLoad('echo 30/20')()).toBe(1);
   for (const kind of ['cpu', 'memory'] as const)
     expect(Math.abs((await machineLoad(kind)()) - 0.5)).toBeLessThanOrEqual(0.5);
+});
+
+test("the loads cpu and memory are the host's: its busy share since the last measurement, and its memory in use", async () => {
+  const cpu = (user: number, sys: number, idle: number): os.CpuInfo => ({
+    model: '',
+    speed: 0,
+    times: { user, sys, idle, nice: 0, irq: 0 },
+  });
+  const cpus = vi.spyOn(os, 'cpus').mockReturnValue([cpu(900, 0, 100), cpu(900, 0, 100)]);
+  vi.spyOn(os, 'totalmem').mockReturnValue(8_000);
+  vi.spyOn(os, 'freemem').mockReturnValue(2_000);
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    vi.restoreAllMocks();
+    syncBuiltinESMExports();
+  });
+  expect(await machineLoad('memory')()).toBe(0.75);
+  const cpuLoad = machineLoad('cpu');
+  cpus.mockReturnValue([cpu(930, 20, 150), cpu(900, 0, 200)]);
+  expect(await cpuLoad()).toBe(0.25);
+  cpus.mockReturnValue([cpu(1_030, 20, 150), cpu(1_000, 0, 200)]);
+  expect(await cpuLoad()).toBe(1);
 });
 
 test('a failing load command means full load and one warning; a policy without a load is refused', async () => {

@@ -1,9 +1,14 @@
 import { createSocket } from 'node:dgram';
+import dns from 'node:dns/promises';
 import { once } from 'node:events';
+import { syncBuiltinESMExports } from 'node:module';
+import { setImmediate } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { ErrorCode, PoolElement, silent } from '../src/index.ts';
 import type { PoolElementOptions } from '../src/index.ts';
+import type { Network } from '../src/network/network.ts';
+import { ExistingServer } from '../src/pool-element/existing-server.ts';
 import { newUser, startElement, startRegistrar } from './world.ts';
 
 /** A server that knows nothing of RSerPool. @returns its port */
@@ -44,6 +49,26 @@ test('users find a server that is already there, and talk to it directly', async
   await expect(newUser([registrar]).resolve('TestPool')).rejects.toMatchObject({
     code: ErrorCode.unknownPool,
   });
+});
+
+test('the name of a server on another machine is resolved every 5 s', async () => {
+  const lookup = vi.spyOn(dns, 'lookup').mockResolvedValue([{ address: '192.0.2.1', family: 4 }] as never);
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    lookup.mockRestore();
+    syncBuiltinESMExports();
+  });
+  let nowMs = 0;
+  const network = { host: { nowMs: () => nowMs, ownAddresses: () => [] } } as unknown as Network;
+  const server = await ExistingServer.find('tcp:db.test:5432', {}, [], network);
+  const lookupsAtMs = [];
+  for (; nowMs <= 12_000; nowMs += 100) {
+    lookup.mockClear();
+    await server.works(() => Promise.resolve(true), undefined);
+    await setImmediate();
+    if (lookup.mock.calls.some(([name]) => name === 'db.test')) lookupsAtMs.push(nowMs);
+  }
+  expect(lookupsAtMs).toEqual([0, 5_000, 10_000]);
 });
 
 test.each<[Partial<PoolElementOptions>, string]>([

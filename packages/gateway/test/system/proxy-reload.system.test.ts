@@ -81,3 +81,42 @@ test.skipIf(lacks(missingLinux('/proc')))(
     expect(await proxy.end()).toMatchObject({ code: 0 });
   },
 );
+
+/** A reloadable HTTP proxy that is ready. */
+async function startProxy(registrar: string, leaveLimit: string) {
+  onTestFinished(endAll);
+  const options = `--listen 0 --mode http --reloadable --leave-limit ${leaveLimit} --connect-timeout 600s --timeout 600s --json`;
+  const proxy = new CliProcess(['proxy', 'Web', ...options.split(' '), '--registrar', registrar]);
+  const { address } = await proxy.event('ready');
+  return { proxy, url: `http://${String(address)}/` };
+}
+
+test('a new worker that finds no servers does not take over', async () => {
+  const { registrar } = await poolOf([await serving((_, response) => response.end('a'))]);
+  const { proxy, url } = await startProxy(registrar.asapAddress, '600s');
+  const answer = async () => (await ask(url, { agent: false })).body;
+  await until(async () => expect(await answer()).toBe('a'));
+  await registrar.stop();
+  proxy.kill('SIGHUP');
+  await proxy.line('reload failed', 'stderr');
+  expect(await answer()).toBe('a');
+  proxy.kill('SIGTERM');
+  expect(await proxy.end()).toMatchObject({ code: 0 });
+});
+
+test("the old worker's connections end at --leave-limit", async () => {
+  let held: ServerResponse | undefined;
+  const { registrar } = await poolOf([
+    await serving(({ url }, response) => (url === '/long' ? (held = response) : response.end('a'))),
+  ]);
+  const { proxy, url } = await startProxy(registrar.asapAddress, '200ms');
+  const answer = async () => (await ask(url, { agent: false })).body;
+  await until(async () => expect(await answer()).toBe('a'));
+  const long = ask(`${url}long`, { agent: false }).catch((error: unknown) => error);
+  await until(() => expect(held).toBeDefined());
+  proxy.kill('SIGHUP');
+  expect(await long).toMatchObject({ code: 'ECONNRESET' });
+  expect(await answer()).toBe('a');
+  proxy.kill('SIGTERM');
+  expect(await proxy.end()).toMatchObject({ code: 0 });
+});
