@@ -104,6 +104,23 @@ test('shell prefers the server whose load sinks', () => {
   expect(shell.order([{ elementId: 1 }, { elementId: 2 }])).toEqual([{ elementId: 2 }, { elementId: 1 }]);
 });
 
+test.each([
+  [4, true],
+  [5, false],
+])('shell predicts from the last four samples: a peak %i samples ago counts: %s', (age, counts) => {
+  const shell = new Shell();
+  // The first server's load is a little higher, but an earlier peak makes it seem to sink.
+  const loads = [0.51, 0.51, 0.51, 0.51, 0.9, ...Array<number>(age - 1).fill(0.51)];
+  for (const load of loads)
+    shell.observe(
+      new Map([
+        [1, load],
+        [2, 0.5],
+      ]),
+    );
+  expect(shell.order([{ elementId: 1 }, { elementId: 2 }])[0]).toEqual({ elementId: counts ? 1 : 2 });
+});
+
 test('a refused call stays refused when its request comes again, and not when somebody tries again', () => {
   const test = new TestDispatcher({ callsPerServer: 1 });
   const invite = (callId: string, number = 1): string =>

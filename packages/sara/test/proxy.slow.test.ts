@@ -2,13 +2,14 @@ import { Socket as UdpSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { Socket, connect, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '@rserpool/testkit';
 import { until } from '@rserpool/testkit/until';
 import { PoolElement, Registrar, silent } from 'rserpool';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { assert, expect, onTestFinished, test, vi } from 'vitest';
 import { AnsweringServer } from '../src/demo/answering-server.ts';
 import { Phone } from '../src/demo/phone.ts';
+import { MediaPorts } from '../src/forwarding/relay/media-ports.ts';
 import { openSocket } from '../src/forwarding/relay/open-socket.ts';
 import { SaraDispatcher } from '../src/index.ts';
 import type { SaraDispatcherOptions } from '../src/index.ts';
@@ -116,6 +117,44 @@ test('the second dispatcher is told of a call before its server is, since the fi
     const index = told.mock.calls.findIndex(([data]) => textOf(data).includes(`"id":"${id}"`));
     expect(told.mock.invocationCallOrder[index]).toBeLessThan(order ?? 0);
   }
+});
+
+test('a dispatcher keeps the records of the last 1,000 calls', async () => {
+  const user = { registrars: await startServers('udp'), log: silent };
+  const address = { host, port: await freePort() };
+  const dispatcher = new SaraDispatcher({ address, pool: 'Sip', user, mediaPorts, admission: 'calls' });
+  onTestFinished(() => dispatcher.stop());
+  const ended: unknown[] = [];
+  dispatcher.on('call-ended', (record) => ended.push(record));
+  await dispatcher.start();
+  const phone = new Phone(host, address);
+  onTestFinished(() => phone.close());
+  phone.redialAfterMs = Infinity;
+  while (ended.length <= 1_000) {
+    await until(async () => (await phone.dial()).hangUp()); // a busy dispatcher refuses calls
+    for (const call of phone.calls.splice(0)) call.close();
+  }
+  expect(dispatcher.records).toEqual(ended.slice(-1_000));
+});
+
+test('by default, media uses the ports from 20000 to 59999', async () => {
+  const takeOver = vi.spyOn(MediaPorts.prototype, 'takeOver');
+  onTestFinished(() => takeOver.mockRestore());
+  const user = { registrars: await startServers('udp'), log: silent };
+  const dispatcher = new SaraDispatcher({ address: { host, port: 5060 }, pool: 'Sip', user });
+  onTestFinished(() => dispatcher.stop());
+  await dispatcher.start();
+  const [ports] = takeOver.mock.contexts;
+  assert(ports instanceof MediaPorts);
+  // Each stream has four ports, and takes the next ones until the range wraps around.
+  const taken: number[] = [];
+  for (let port = ports.take(); port !== undefined && port > (taken.at(-1) ?? 0); port = ports.take()) {
+    taken.push(port);
+    ports.close(port);
+    await setImmediate();
+  }
+  expect(taken[0]).toBe(20_000);
+  expect(taken.at(-1)).toBeOneOf([59_992, 59_996]); // the kernel may have given a port of the last four to another socket
 });
 
 test('an RTSP session with its stream goes through the dispatcher, and ends with its server', async () => {

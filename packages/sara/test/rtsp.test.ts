@@ -35,6 +35,19 @@ test('streams go through the dispatcher until the client hangs up', () => {
   expect(dispatcher.calls.size).toBe(0);
 });
 
+test('a session with UDP streams ends with its connection, without a TEARDOWN', () => {
+  const test = new TestRtsp();
+  const connection = test.connect(5_000);
+  play(connection);
+  const { calls } = test.dispatcher;
+  const server = { host: '10.0.0.1', port: 50_022 };
+  expect([calls.size, test.openPorts.size]).toEqual([1, 2]);
+  expect(calls.route(20_006, server)).toBeDefined();
+  connection.session.end();
+  expect([calls.size, test.openPorts.size]).toEqual([0, 0]);
+  expect(calls.route(20_006, server)).toBeUndefined();
+});
+
 test('a stream over the connection passes as it is, in whatever pieces it comes', () => {
   const connection = new TestRtsp().connect(5_000);
   connection.answer(recordedAnswer(connection.ask(options)));

@@ -45,6 +45,33 @@ test.each(['pool', 'shell'] as const)(
   },
 );
 
+test.each(['pool', 'shell'] as const)(
+  'known servers are used while the registrar is down (selection %s)',
+  async (selection) => {
+    const [port = 0] = await freePorts(1);
+    const places = { asap: `127.0.0.1:${port}`, enrp: '127.0.0.1:0' };
+    const registrar = await Registrar.start({ ...places, transport: 'tcp', log: silent });
+    onTestFinished(() => registrar.stop());
+    const user = { registrars: [registrar.asapAddress], log: silent };
+    const element = await PoolElement.register({
+      ...user,
+      deregistrationTimeoutMs: 1,
+      pool: 'Sip',
+      elementId: 1,
+      service: 'udp:5060',
+    });
+    onTestFinished(() => element.abort());
+    const pool = new ServerPool({ pool: 'Sip', user: { ...user, staleCacheMs: 0 }, selection });
+    onTestFinished(() => pool.close());
+    await until(() => pool.refresh());
+
+    await registrar.stop();
+    await pool.refresh();
+    expect(await pool.select()).toMatchObject([{ elementId: 1, host: '127.0.0.1', port: 5060 }]);
+    expect(pool.servers).toMatchObject([{ elementId: 1 }]);
+  },
+);
+
 test('another registrar is asked once all servers of the first one fail their probes', async () => {
   const start = async (asap: string, elementId: number): Promise<void> => {
     const registrar = await Registrar.start({ asap, enrp: '127.0.0.1:0', transport: 'tcp', log: silent });

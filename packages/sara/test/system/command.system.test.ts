@@ -1,9 +1,12 @@
+import { createSocket } from 'node:dgram';
 import { AnsweringServer, Phone } from '@rserpool/sara';
 import { freePorts } from '@rserpool/testkit';
 import { until } from '@rserpool/testkit/until';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { CliProcess, endAll, startRegistrar } from '@rserpool/testkit/cli-process';
+import { settings } from '../../../cli/src/sara/dispatcher-settings.ts';
 import { runHere } from '../../../cli/test/run-here.ts';
+import { request } from '../signalling.ts';
 
 afterAll(endAll);
 
@@ -11,7 +14,7 @@ const host = '127.0.0.1';
 
 test('a SIP server joins the pool, tells its load, and leaves when its calls are over', async () => {
   const [sip = 0, port = 0] = await freePorts(2);
-  const { asap } = await startRegistrar();
+  const { asap, enrp } = await startRegistrar();
   const options = ['--registrar', asap, '--json'];
   const dispatcher = new CliProcess([
     ...[
@@ -31,6 +34,9 @@ test('a SIP server joins the pool, tells its load, and leaves when its calls are
   const service = ['--service', `udp:${host}:${port}`, '--dispatcher', http];
   const node = new CliProcess(['sara', 'node', ...service, ...options]);
   await node.event('registered');
+  expect(JSON.parse((await runHere(['dump', enrp, '--json'])).stdout)).toMatchObject({
+    pools: [{ elements: [{ policy: { name: 'least-used-degradation' } }] }],
+  });
 
   const phone = new Phone(host, { host, port: sip });
   phone.redialAfterMs = Infinity; // a stalled machine would otherwise cause a second call
@@ -70,6 +76,30 @@ test('a SIP server leaves the pool while it does not answer', async () => {
   server.close();
   await node.event('removed');
   expect((await runHere(['resolve', 'SipServers', '--registrar', asap])).stderr).toContain('unknown pool');
+});
+
+test('the status counts refused calls and dropped messages by reason', async () => {
+  const [sip = 0, port = 0] = await freePorts(2);
+  const { asap } = await startRegistrar();
+  const options = `--address ${host}:${sip} --http ${host}:0 --registrar ${asap} --json`;
+  const dispatcher = new CliProcess(['sara', 'dispatcher', ...options.split(' ')]);
+  const http = String((await dispatcher.event('started'))['http']);
+  await dispatcher.event('active');
+  const socket = createSocket('udp4').bind(port, host);
+  onTestFinished(() => void socket.close());
+  const invites = ['a', 'b', 'c'].map((callId) =>
+    request({ method: 'INVITE', from: { host, port }, callId, branch: callId }).replaceAll('\n', '\r\n'),
+  );
+  for (const text of ['not SIP', 'not SIP either', ...invites]) socket.send(text, sip, host);
+  await until(async () => {
+    const { stdout } = await runHere(['sara', 'status', http]);
+    expect(stdout).toContain('not forwarded since its start: 2 malformed');
+    expect(stdout).toContain('refused 3 calls since its start, because no server worked');
+  });
+});
+
+test('the default of --media-ports is 20000-59999', () => {
+  expect(settings.mediaPorts.initial).toEqual([20_000, 59_999]);
 });
 
 test('a dispatcher that does not answer is part of the status', async () => {

@@ -7,6 +7,7 @@ import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
 import { Lan, whyNoNetworks } from '@rserpool/testkit/lan';
+import { Site, words as wordsOf } from './site.ts';
 
 const address = '10.9.0.100';
 
@@ -76,5 +77,36 @@ test.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'sipp')))(
     people.kill('SIGINT');
     expect(await people.event('result')).toMatchObject({ records: Array(4).fill({ dialledAgain: 0 }) });
     await until(() => expect(readFileSync(records, 'utf8').match(/"client-bye"/g)).toHaveLength(5));
+  },
+);
+
+test.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'sipp', 'ss')))(
+  "servers report to UDP port 7061, and a dead server's call ends although its media flows",
+  async () => {
+    const site = await Site.start();
+    const {
+      client,
+      server,
+      machines: [machine],
+    } = site;
+    // Only this sipp takes the probes, so the other one still echoes the media when it has died.
+    const probed = server.start('sipp', ...wordsOf(`-sn uas -nostdin -aa -i ${server.address} -p 5060`));
+    await server
+      .run(...wordsOf(`sara node --address ${address} --dispatcher ${machine.address}`), ...site.common)
+      .event('registered');
+    server.start(
+      'sipp',
+      ...wordsOf(`-sn uas -nostdin -i ${address} -p 5060 -mi ${address} -mp 7000 -rtp_echo`),
+    );
+    const dispatcher = site.startDispatcher(
+      machine,
+      `--data-plane direct --address ${address} --interface eth0`,
+    );
+    await dispatcher.event('active');
+    expect(machine.exec('ss', '--udp', '--listening', '--numeric')).toContain('0.0.0.0:7061 ');
+
+    await client.run(...wordsOf(`sara call --address ${address} --calls 1 --json`)).event('talking');
+    probed.kill('SIGKILL');
+    expect(await dispatcher.event('server-lost')).toMatchObject({ calls: 1 });
   },
 );

@@ -75,7 +75,10 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft')))('a dispatcher', (
     const [active, standby] = await site.startPair(sip);
     const [first, second] = site.machines;
     expect(site.machines.map((machine) => read(machine, '/readyz').status)).toEqual([200, 503]);
+    // The kernel shows the remaining lifetime in whole seconds, so it is 3 just after a renewal.
+    await until(() => expect(first.ip('address', 'show', 'to', `${address}/32`)).toContain('valid_lft 3sec'));
     active.kill('SIGSTOP');
+    expect(first.ip('address', 'show', 'to', `${address}/32`)).toMatch(/^$|valid_lft [0-3]sec/);
     await standby.event('active');
     await until(() => read(second, '/readyz').status === 200 && !hasAddress(first));
   });
