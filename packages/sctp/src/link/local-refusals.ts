@@ -3,6 +3,7 @@
  * does not report them, and a firewall or a sandbox can drop them.
  */
 import { connectedSocket } from './connected-socket.ts';
+import { packetOfNote, uint16s } from './link-note.ts';
 import { setImmediate, setTimeout } from './real-time.ts';
 import { tryPacket } from './trial-packets.ts';
 
@@ -18,7 +19,7 @@ export function reportsRefusalsAt(address: string): boolean {
   return tests.get(address) === 'refused';
 }
 
-/** Sends an empty datagram that the machine must refuse, unless it has already refused one. */
+/** Sends a probe that the machine must refuse, unless it has already refused one. */
 export function testRefusalsAt(address: string): void {
   if (tests.has(address)) return;
   // A connected socket receives only from its peer. So its port is closed to us, and no other program can take it meanwhile.
@@ -26,7 +27,8 @@ export function testRefusalsAt(address: string): void {
   if (target === undefined) return;
   tests.set(address, 'running');
   const closedPort = { address, udpPort: target.address().port };
-  const stop = tryPacket(new Uint8Array(0), address, closedPort, () => tests.set(address, 'refused'));
+  const probe = packetOfNote(uint16s(0, 0)); // Wireshark cannot dissect an empty datagram
+  const stop = tryPacket(probe, address, closedPort, () => tests.set(address, 'refused'));
   const end = (): void => {
     if (!reportsRefusalsAt(address)) tests.delete(address);
     stop();
