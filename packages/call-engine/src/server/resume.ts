@@ -70,10 +70,22 @@ export function isAtPaidCheckpoint(text: string | undefined, items: number): boo
   return effect === true && items === checkpoint?.items;
 }
 
-/** The part of the text that a call with steps needs. Its journal has the rest. */
-export function resumeBesideJournal(text: string | undefined): string | undefined {
-  const { prefixes } = readResume(text ?? '{}');
-  return prefixes && resumeText({ prefixes });
+/** A browser gets the text with each item, so the prefixes travel apart from it, and only when they change. */
+export interface SplitResume {
+  readonly rest: string | undefined;
+  /** With commas between them. */
+  readonly prefixes: string | undefined;
+}
+
+export function splitResume(text: string | undefined): SplitResume {
+  const { prefixes, ...rest } = readResume(text ?? '{}');
+  if (prefixes === undefined) return { rest: text, prefixes };
+  return { rest: Object.keys(rest).length === 0 ? undefined : resumeText(rest), prefixes: prefixes.join() };
+}
+
+export function joinResume({ rest, prefixes }: SplitResume): string | undefined {
+  if (prefixes === undefined) return rest;
+  return resumeText({ ...readResume(rest ?? '{}'), prefixes: prefixes.split(',') });
 }
 
 const isTexts = (list: unknown): list is string[] =>

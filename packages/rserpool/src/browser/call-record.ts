@@ -38,6 +38,7 @@ export class CallRecord {
   #reader = randomName();
   #ownsJournal = false;
   #position: string | undefined;
+  #prefixes: string | undefined;
   #hasItems = false;
   #hasReaderLeft = false;
   /** What the current run knows: the session's count of changes, the whole cookie, and the length of the journal that it was sent. */
@@ -115,6 +116,7 @@ export class CallRecord {
       key: isKeyInToken ? undefined : key,
       token: hasState ? token : undefined,
       position: this.#position,
+      prefixes: this.#prefixes,
       journal: steps && (needsJournal ? entry.journal.join('.') : ''),
       leaves: this.#ownsJournal && this.#hasReaderLeft,
     };
@@ -147,6 +149,7 @@ export class CallRecord {
       opens === 'held' && this.#session.entry.journal.length !== this.#sentJournalLength;
     if (update.bound === true && (this.#isStale || hasJournalGrown)) return this.#onStale(update, isStream);
     this.#position = update.position ?? this.#position;
+    this.#prefixes = update.prefixes ?? this.#prefixes;
     this.#hasItems ||= update.item !== undefined;
     if ((token ?? opens ?? result ?? error) !== undefined) this.#write(update);
     if (segments !== undefined) this.#session.entry.append(segments);

@@ -62,6 +62,8 @@ interface StreamUpdate {
   readonly item?: string;
   /** Where the next request continues. Only relays parse it. */
   readonly position?: string;
+  /** Checksums of the stream's first items, for the next request. Sent only when they change. */
+  readonly prefixes?: string;
   /** The stream has uncommitted changes. If its reader leaves at this item, a request with this position commits them. */
   readonly leave?: string | undefined;
 }

@@ -23,6 +23,8 @@ export interface PageRequest {
   readonly key?: string | undefined;
   /** From the last frame that the page has used. */
   readonly position?: string | undefined;
+  /** The last ones that a frame has brought. Browser clients before 0.7 send none. */
+  readonly prefixes?: string | undefined;
   /** Until the deadline; null if there is none. */
   readonly leftMs?: number | null | undefined;
   /** The application has set the deadline, so it also holds for a stream. */

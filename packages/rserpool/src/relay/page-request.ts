@@ -33,6 +33,7 @@ export interface ReadRequest extends Omit<PageRequest, 'input' | 'position' | 'j
 /** A request and its position are flat objects with a dozen members. These limits leave room for those of later versions. */
 const maxEnvelopeSyntaxBytes = 65_536;
 const maxPositionLength = 65_536;
+const maxPrefixesLength = 1_000;
 /** An open call holds its body, the body's members, and their encoded form. */
 const copiesOfBody = 3;
 /** A segment of a journal becomes a Uint8Array. In the body, it follows a dot and has at least 39 characters. */
@@ -103,11 +104,26 @@ function knownMembers(
   position: ReadRequest['position'],
   journal: ReadRequest['journal'],
 ): ReadRequest {
-  const { id, tries, token, key, leftMs, firm, run, resendBytes, moved, replaces, interrupted } = body;
+  const { id, tries, token, key, leftMs, firm, run, resendBytes, moved, replaces, interrupted, prefixes } =
+    body;
   const routing = { roams: body.roams === true, resendBytes, moved, replaces, interrupted };
   const leaves = body.leaves === true;
   const takeInput = readInput(body.input);
-  return { id, tries, token, key, leftMs, firm, run, leaves, ...routing, position, journal, takeInput };
+  return {
+    id,
+    tries,
+    token,
+    key,
+    leftMs,
+    firm,
+    run,
+    leaves,
+    ...routing,
+    position,
+    prefixes,
+    journal,
+    takeInput,
+  };
 }
 
 /** An input beyond a limit fails its call, whereas a malformed one fails the request. */
@@ -137,6 +153,7 @@ function isRequest(body: unknown): body is PageRequest {
     run = '',
     journal = '',
     replaces = '',
+    prefixes = '',
     resendBytes,
     moved = false,
     interrupted = false,
@@ -146,6 +163,7 @@ function isRequest(body: unknown): body is PageRequest {
     [id, run, replaces].every((name) => isText(name, 64)) &&
     isCount(tries) &&
     isText(position, maxPositionLength) &&
+    isText(prefixes, maxPrefixesLength) &&
     [input, token, key, journal].every((text) => isText(text)) &&
     [leftMs, resendBytes].every((number) => typeof (number ?? 0) === 'number') &&
     [firm, moved, interrupted].every((flag) => typeof flag === 'boolean')

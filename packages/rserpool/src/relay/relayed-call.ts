@@ -3,10 +3,11 @@ import {
   diverged,
   historyNameOf,
   isAtPaidCheckpoint,
+  joinResume,
   keyMarkOf,
   renewalOf,
   repeatsEffects,
-  resumeBesideJournal,
+  splitResume,
   textOfValue,
   tokenNameOf,
 } from '@rserpool/call-engine';
@@ -91,6 +92,8 @@ export class RelayedCall implements CallObserver, FrameSource {
   #position: PagePosition;
   #whole: Uint8Array | undefined;
   #segments: number | undefined;
+  /** The checksums of the stream's prefixes that the page has. */
+  #prefixes: string | undefined;
   /** Items that the page's reader is known to be through with. */
   #itemsRead: number;
   #isStream = false;
@@ -118,6 +121,7 @@ export class RelayedCall implements CallObserver, FrameSource {
         ? undefined
         : pool.client.session(from && { ...from, journal, keepsWhole: keepsWhole(this.#whole) });
     this.#position = { ...position, attempts, history };
+    this.#prefixes = request.prefixes;
     this.#itemsRead = position.items;
     this.ended = this.#closed.promise;
     // Before the call: a browser that has had a head does not repeat the request by itself.
@@ -296,6 +300,7 @@ export class RelayedCall implements CallObserver, FrameSource {
     const { name, host, rules } = this.#pool;
     const from = this.#from;
     const mark = from && keyMarkOf(from.cookie);
+    const resume = joinResume({ rest: this.#position.resume, prefixes: this.#prefixes });
     let wireKey = from === undefined ? wireKeyOf(name, `page/${id}`) : this.#position.key;
     if (key !== '') wireKey = wireKeyOf(name, caller.scoped(key, from !== undefined), mark);
     else if (from !== undefined && this.#marks !== '')
@@ -311,7 +316,7 @@ export class RelayedCall implements CallObserver, FrameSource {
       page: {
         routing: this.#pauses.routing,
         isInterrupted: interrupted,
-        position: this.#position,
+        position: { ...this.#position, resume },
         journal,
         hasLeft: leaves === true && journal !== undefined,
         ownerKey: key === '' ? undefined : wireKeyOf(name, `owner/${digest(key)}`, mark),
@@ -326,12 +331,16 @@ export class RelayedCall implements CallObserver, FrameSource {
   }
 
   #advance(): Update {
-    this.#position = { ...this.#position, ...this.#pending?.position, key: this.#historyKey };
-    if (this.#segments === undefined) return { position: JSON.stringify(this.#position) };
+    const reached = { ...this.#position, ...this.#pending?.position, key: this.#historyKey };
+    const { rest, prefixes = this.#prefixes } = splitResume(reached.resume);
+    const changes = prefixes !== this.#prefixes && prefixes !== undefined && { prefixes };
+    this.#position = { ...reached, resume: rest };
+    this.#prefixes = prefixes;
+    const { attempts, items, checksum, hasCheckpoint } = reached;
     // With steps, the token and the journal have all else.
-    const { attempts, items, checksum, hasCheckpoint } = this.#position;
-    const resume = resumeBesideJournal(this.#position.resume);
-    return { position: JSON.stringify({ attempts, items, checksum, hasCheckpoint, resume }) };
+    const position =
+      this.#segments === undefined ? this.#position : { attempts, items, checksum, hasCheckpoint };
+    return { position: JSON.stringify(position), ...changes };
   }
 
   /** @param isWanted false: only if the state has changed */

@@ -230,3 +230,26 @@ test.each([
   bus.emit('alert');
   expect(await outcome).toBe(expected);
 });
+
+test('a browser gets the checksums of prefixes once for each doubling, and not with each item', async () => {
+  const service = {
+    async *count(): AsyncGenerator<number> {
+      for (const number of range(1_000)) yield await Promise.resolve(number);
+    },
+  };
+  const route = handler(service, { pool: 'feed', key, log: silent, methods: ['count'] });
+  let loaded = '';
+  const client = connect<typeof service>('http://localhost/feed', {
+    silenceTimeoutMs: 60_000,
+    async fetch(url, init) {
+      const response = await route(new Request(url, init));
+      loaded += await response.clone().text();
+      return response;
+    },
+  });
+  onTestFinished(() => client.close());
+  const got: number[] = [];
+  for await (const number of client.count()) got.push(number);
+  expect(got).toEqual(range(1_000));
+  expect(loaded.match(/prefixes/g)).toHaveLength(10);
+});
