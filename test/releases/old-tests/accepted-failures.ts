@@ -151,4 +151,12 @@ export const acceptedFailures: readonly AcceptedFailure[] = [
     kind: 'test of internals',
     reason: 'It spies on NodeHost, of which the packed library has its own copy.',
   },
+  {
+    file: '8e584990 rserpool/rpc-options',
+    test: 'the entry point has six values, and shares the classes of the root',
+    error: '+   "liveStream",',
+    kind: 'test of internals',
+    reason:
+      "It lists all exports, which now include liveStream. None is gone, and today's test has the rest.",
+  },
 ];
