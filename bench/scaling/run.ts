@@ -31,6 +31,7 @@ async function measure(network: NetworkName, size: PoolSize): Promise<object> {
   const usedBytes = (await pool.total('liveBytes')) - emptyBytes;
   await sleep(timing.settleMs);
   const idle = await pool.idleCost(timing.idleMs);
+  const idleProcess = await pool.idleProcessCosts(timing.idleMs);
 
   await pool.slowestCallMs(timing.callingMs); // warms up
   const beforeKill = await pool.slowestCallMs(timing.callingMs);
@@ -43,6 +44,7 @@ async function measure(network: NetworkName, size: PoolSize): Promise<object> {
   return {
     idleMicrosecondsPerConnectionAndSecond: Math.round(idle.microseconds),
     idlePacketsPerConnectionAndSecond: rounded(idle.packets),
+    idleProcess,
     kilobytesPerConnection: Math.round(usedBytes / pool.connections / 1_000),
     slowestCallMs: { beforeKill, afterKill },
   };
