@@ -31,11 +31,12 @@ async function messageOf(work: () => unknown): Promise<string> {
   return (error as Error).message;
 }
 
-test('the entry point has six values, and shares the classes of the root', () => {
+test('the entry point has seven values, and shares the classes of the root', () => {
   expect(Object.keys(rpc).sort()).toEqual([
     'CallError',
     'Registrar',
     'connect',
+    'liveStream',
     'saveSession',
     'serve',
     'silent',
