@@ -202,7 +202,7 @@ test.each([
 ])('a subscription without events %s', async (_, snapshot, expected) => {
   const bus = new Bus();
   const service = {
-    async *alerts(_input: undefined, call: Call<Bus>): AsyncGenerator<unknown> {
+    async *alerts(_input: undefined, call: Call<Bus>): AsyncGenerator {
       liveStream(call);
       const events = on(bus, 'alert', { signal: call.signal });
       yield* snapshot;
