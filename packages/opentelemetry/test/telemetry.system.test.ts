@@ -29,6 +29,8 @@ afterAll(async () => {
   await reader.shutdown();
 });
 
+const key = 'ab'.repeat(32);
+
 class Order {
   apples = 0;
 
@@ -46,7 +48,7 @@ class Order {
 }
 
 async function serveHere(registrars: readonly string[], compatibility?: '0.1'): Promise<void> {
-  const server = await serve('Orders', Order, { registrars, compatibility, around: telemetry });
+  const server = await serve('Orders', Order, { registrars, key, compatibility, around: telemetry });
   onTestFinished(() => server.abort());
 }
 
@@ -89,7 +91,7 @@ async function counts(): Promise<Readonly<Record<string, number>>> {
 
 test('the trace of a call shows the server that was killed, the failover, and the server that did the work', async () => {
   const registrars = [(await startRegistrar()).asapAddress];
-  const doomed = new TestProcess('order-server', { registrars });
+  const doomed = new TestProcess('order-server', { registrars, key });
   await doomed.report();
   const order = open(registrars);
   await order.add({ apples: 1 });
