@@ -54,7 +54,8 @@ test.each([
 test('a process with TLS says that its registrar needs TLS too', async () => {
   const psk = Buffer.from(key, 'hex');
   const tls = preSharedKeyTls({ identity: 'test', key: psk, keyOf: () => psk });
-  const starting = serve('P', Counter, { ...options, key, tls, registrars: ['127.0.0.1:1'], timeoutMs: 500 });
+  const network = { tls, transport: 'auto', registrars: ['127.0.0.1:1'] } as const;
+  const starting = serve('P', Counter, { ...options, ...network, key, timeoutMs: 500 });
   await expect(starting).rejects.toThrow(
     'this process uses TLS, and cannot reach a registrar that runs without it',
   );
