@@ -51,7 +51,7 @@ test("a step's own limits hold the default timeout of both clients, but not a ca
 
 test("a step that ends while the client's event loop is blocked restarts the default timeout", async () => {
   const registrars = [(await startRegistrar({ timers: {} })).asapAddress];
-  const server = new TestProcess('two-steps', { registrars });
+  const server = new TestProcess('two-steps', { registrars, key: 'ab'.repeat(32) });
   await server.report();
   const pool = connect<{ run(stepMs: number): string }>('Steps', { registrars, ...client });
   onTestFinished(() => pool.close());
