@@ -119,6 +119,8 @@ export class PhoneCall {
   #to: Address | undefined;
   #answer: SipMessage | undefined;
   #onAnswer: ((response: SipMessage) => void) | undefined;
+  readonly #retransmissionTimers = new Set<NodeJS.Timeout>();
+  #redialTimer: NodeJS.Timeout | undefined;
 
   constructor(phone: Phone, audio: Socket) {
     this.#phone = phone;
@@ -151,6 +153,8 @@ export class PhoneCall {
 
   close(): void {
     this.#to = undefined;
+    this.#retransmissionTimers.forEach(clearInterval);
+    clearTimeout(this.#redialTimer);
     this.#audio.close();
   }
 
@@ -194,7 +198,9 @@ export class PhoneCall {
     this.#to = undefined;
     this.dialledAgain++;
     this.#heardAtMs = performance.now();
-    void this.dial().catch(() => setTimeout(() => this.#dialAgain(), deadLineMs));
+    void this.dial().catch(() => {
+      this.#redialTimer = setTimeout(() => this.#dialAgain(), deadLineMs);
+    });
   }
 
   readonly #onAudio = (packet: Buffer): void => {
@@ -213,9 +219,11 @@ export class PhoneCall {
   #ask(method: string): Promise<SipMessage> {
     return new Promise((resolve) => {
       const timer = setInterval(() => this.#send(method), sendAgainMs);
+      this.#retransmissionTimers.add(timer);
       this.#onAnswer = (response) => {
         if (response.method !== method) return;
         clearInterval(timer);
+        this.#retransmissionTimers.delete(timer);
         this.#onAnswer = undefined;
         resolve(response);
       };
