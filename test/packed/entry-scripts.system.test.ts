@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { transformSync } from 'esbuild';
+import { buildSync, transformSync } from 'esbuild';
 import { expect, test } from 'vitest';
 
 const root = join(import.meta.dirname, '../..');
@@ -49,4 +49,20 @@ test('no script of the repository relies on a hook, which ignore-scripts would s
   const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { scripts: object };
   const hooks = Object.keys(scripts).flatMap((name) => [`pre${name}`, `post${name}`]);
   expect(hooks.filter((hook) => hook in scripts)).toEqual([]);
+});
+
+test('an install from a git URL has every file that the command imports', () => {
+  const { files } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { files: string[] };
+  const { metafile } = buildSync({
+    absWorkingDir: root,
+    entryPoints: [command],
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    write: false,
+    metafile: true,
+  });
+  const imported = Object.keys(metafile.inputs);
+  expect(imported).toContain('packages/cli/bin/check-node.js');
+  expect(imported.filter((file) => !files.some((folder) => file.startsWith(`${folder}/`)))).toEqual([]);
 });
