@@ -48,6 +48,7 @@ describe.skipIf(lacks(missingSshd(), missingProgram('tmux')))(
       const variables = [
         mark(),
         'HISTFILE=/dev/null',
+        'IGNOREEOF=1000000', // a shell that sees the end of its terminal before SIGHUP would exit, and not pass the signal on
         `PATH=${path('node_modules/.bin')}:${process.env['PATH'] ?? ''}`,
       ];
       tmux('new-session', '-d', '-x', '200', '-c', path(''), 'env', ...variables, 'bash', '--norc');
