@@ -30,6 +30,7 @@ test.each([
   ['RSEPOOL_SCOPE', 'RSERPOOL_SCOPE'],
   ['RSER_POOL_SCOPE', 'RSERPOOL_SCOPE'],
 ])('%s gets a warning that names %s, and not the value', (typed, meant) => {
+  vi.stubEnv(meant, undefined); // the mode `tcp` sets one
   expect(warningsWith({ [typed]: 'secret' })).toEqual([
     `the environment variable ${typed} is ignored. Did you mean ${meant}?`,
   ]);
