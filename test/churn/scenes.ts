@@ -4,6 +4,7 @@ import { Resolver } from 'node:dns/promises';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
 import { runJobs } from '@rserpool/run';
 import { AnsweringServer, readStatus } from '@rserpool/sara';
 import { PoolElement, PoolUser, connect, serve, silent } from 'rserpool';
@@ -23,9 +24,16 @@ export interface Scene {
 }
 
 const pool = 'churn';
+const jobSlots = 50;
 const quiet = { log: silent };
 const member = { ...quiet, pool };
 const urlOf = (port: number, path = '/'): string => `http://127.0.0.1:${port}${path}`;
+
+/** A shell command that waits until this many jobs have started it. */
+function barrier(jobs: number): string {
+  const folder = `'${tmpdir()}/started'`;
+  return `mkdir -p ${folder}/{}; until [ $(ls ${folder} | wc -l) -ge ${jobs} ]; do sleep 0.2; done`;
+}
 
 function join(wave: Wave, register: (peer: Peer) => Promise<PoolElement>): Promise<PoolElement[]> {
   return wave.each(async (peer) => {
@@ -186,15 +194,18 @@ export const scenes: Readonly<Record<string, Scene>> = {
   },
 
   'job-clients': {
-    programs: { worker: `rserpool serve scripting --pool ${pool} --allow-unsigned --jobs 50` },
+    programs: { worker: `rserpool serve scripting --pool ${pool} --allow-unsigned --jobs ${jobSlots}` },
     async visit(wave) {
+      // The worker keeps a launcher for each slot that it has ever needed, so the first wave fills all slots at once.
+      const command =
+        wave.number === 1 ? `${barrier(Math.min(wave.peers.length, jobSlots))}; echo {}` : 'echo';
       await wave.each(async ({ name }, signal) => {
         let output = '';
         const write = (_to: string, data: Uint8Array): Promise<void> => {
           output += Buffer.from(data).toString();
           return Promise.resolve();
         };
-        await runJobs({ words: ['echo', ':::', name] }, { pool, client: quiet, signal, write });
+        await runJobs({ words: [command, ':::', name] }, { pool, client: quiet, signal, write });
         assert.equal(output, `${name}\n`);
       });
     },

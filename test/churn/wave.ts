@@ -17,11 +17,14 @@ export interface Peer {
 
 /** Servers or clients that come together, work with the long-lived processes, and go. */
 export class Wave {
+  /** Counted from 1. */
+  readonly number: number;
   readonly peers: readonly Peer[];
   readonly processes: ReadonlyMap<string, Subprocess>;
   readonly #departures: (() => unknown)[] = [];
 
   constructor(number: number, size: number, processes: ReadonlyMap<string, Subprocess>) {
+    this.number = number;
     this.processes = processes;
     this.peers = Array.from({ length: size }, (_, index) => ({
       name: `peer-${number}-${index}`,
