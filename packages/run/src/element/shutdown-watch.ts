@@ -14,6 +14,15 @@ type Exit = Pick<JobEnd, 'exitCode' | 'signal'>;
 let continuedAtMs = -Infinity;
 const onContinued = (): void => void (continuedAtMs = performance.now());
 
+/**
+ * Node learns of a signal when it polls for I/O. On a busy machine, the poll that reports a job's end can miss a signal that came before it.
+ * The first immediate runs right after that poll, and only the second one after the next.
+ */
+async function pendingSignalsHandled(): Promise<void> {
+  await nextTurn();
+  await nextTurn();
+}
+
 /** Decides whether a job has ended by itself, or by the shutdown of its machine. */
 export class ShutdownWatch {
   #isLeaving = false;
@@ -38,7 +47,7 @@ export class ShutdownWatch {
    * @param signal ends the wait
    */
   async hasInterrupted(exit: Exit, startedAtMs: number, signal: AbortSignal): Promise<boolean> {
-    await nextTurn(); // Node handles signals after the other events that are ready
+    await pendingSignalsHandled();
     const wasKilled = shutdownSignals.includes(exit.signal || exit.exitCode - 128); // shells report signal n as 128 + n
     // A program that catches SIGTERM can end with any code, also with 0 and half of its result.
     const isInterrupted = (): boolean =>
