@@ -55,6 +55,7 @@ export class ShutdownWatch {
     const warnedAtMs = wasKilled ? performance.now() : Math.max(continuedAtMs, this.#keeperKilledAtMs);
     while (!isInterrupted() && !signal.aborted && performance.now() < warnedAtMs + graceMs)
       await sleep(pollIntervalMs);
+    await pendingSignalsHandled(); // after a stall, Node runs expired timers before it polls
     return isInterrupted();
   }
 }
