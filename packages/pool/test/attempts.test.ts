@@ -1,3 +1,6 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import type { Association, AssociationHandler, Channel, ChannelHandler, Selection } from '@rserpool/core';
 import { poolHandle } from '@rserpool/wire';
 import type { AsapMessage, MessageTransport } from '@rserpool/wire';
@@ -120,4 +123,32 @@ test.each(['the pool is gone', 'a minute has passed'])("a server's denial ends w
     onTestFinished(() => clock.mockRestore());
   }
   expect(elements.obstacle.code).toBe(why === 'the pool is gone' ? 'unknown-pool' : 'no-registrar');
+});
+
+async function isRetained(reference: WeakRef<object>): Promise<boolean> {
+  await nextTurn();
+  setFlagsFromString('--expose-gc');
+  (runInNewContext('gc') as () => void)();
+  return reference.deref() !== undefined;
+}
+
+test('a search keeps only the cause of an ended connection, and nothing after a minute', async () => {
+  const { elements, tryElement } = await newClient();
+  const failAt = (port: number) => {
+    const remote = { ...at('tcp'), port };
+    const { handler, association } = tryElement(remote);
+    Object.assign(association, { tlsFailure: 'TLS: expired' });
+    handler.onDown('unreachable', []);
+    return { remote: new WeakRef(remote), association: new WeakRef(association) };
+  };
+  const first = failAt(1);
+  failAt(2);
+  expect(await isRetained(first.association)).toBe(false);
+  expect(elements.obstacle.text).toContain('tcp://127.0.0.1:1 (TLS: expired)');
+
+  const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 60_000);
+  onTestFinished(() => clock.mockRestore());
+  failAt(3);
+  expect(await isRetained(first.remote)).toBe(false);
+  expect(elements.obstacle.text).toBe('the registrar lists tcp://127.0.0.1:3 (TLS: expired)');
 });

@@ -33,7 +33,8 @@ interface Parts {
 /** One connection to an element. */
 interface Attempt {
   readonly remote: MessageTransport;
-  readonly association: Association;
+  /** A copy once it has ended, so that its socket and buffers can be freed. */
+  association: Pick<Association, 'denial' | 'tlsFailure'>;
   /** Of the attempt before it at the same address. */
   readonly earlierCause: string | undefined;
   wasUp: boolean;
@@ -99,6 +100,7 @@ export class ElementAttempts {
         onEndPending: () => handler.onEndPending?.(),
         onDown: (reason, undelivered) => {
           attempt.endedAtMs = performance.now();
+          attempt.association = { denial: association.denial, tlsFailure: association.tlsFailure };
           handler.onDown(reason, undelivered);
         },
       });
@@ -107,6 +109,7 @@ export class ElementAttempts {
       const earlierCause = earlier?.denial ?? earlier?.tlsFailure;
       const attempt: Attempt = { remote, association, earlierCause, wasUp: false, endedAtMs: Infinity };
       this.#tried.set(address, attempt);
+      this.#forgetEndedBefore(performance.now() - attemptLifeMs);
       return association;
     };
   }
