@@ -180,15 +180,17 @@ export const scenes: Readonly<Record<string, Scene>> = {
     async visit(wave) {
       await wave.each(async (_client, signal) => {
         const client = connect<new () => { add(amount: number): number }>('counters', quiet);
-        wave.onEnd(() => client.close());
-        assert.equal(await client.session().add(2, { signal }), 2);
+        await wave.stayAfter(client, async () => {
+          assert.equal(await client.session().add(2, { signal }), 2);
+        });
       });
       await wave.each(async ({ name, crashes }, signal) => {
         const user = new PoolUser({ ...quiet, subscribe: true });
-        wave.onEnd(() => user.close());
-        const session = await user.openSession('echo');
-        assert.equal((await session.request(name, { signal })).text(), name);
-        if (crashes) session.abort();
+        await wave.stayAfter(user, async () => {
+          const session = await user.openSession('echo');
+          assert.equal((await session.request(name, { signal })).text(), name);
+          if (crashes) session.abort();
+        });
       });
     },
   },

@@ -47,6 +47,17 @@ export class Wave {
     });
   }
 
+  /** The client stays until the wave ends. If its work fails, it closes at once, so that its reconnects do not slow the next attempt. */
+  async stayAfter(client: { close(): Promise<void> }, work: () => Promise<void>): Promise<void> {
+    try {
+      await work();
+    } catch (error) {
+      await client.close();
+      throw error;
+    }
+    this.onEnd(() => client.close());
+  }
+
   onEnd(depart: () => unknown): void {
     this.#departures.push(depart);
   }
