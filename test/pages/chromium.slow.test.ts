@@ -55,7 +55,7 @@ async function refuseForeignPage(route: string, host: string): Promise<void> {
   );
   const repeat = (more = ''): string =>
     `fetch(${url}, { method: 'POST', credentials: 'include', body: ${body}, headers: { 'content-type': ${type} }, ${more} })
-      .then((response) => response.text(), String)`;
+      .then(async (response) => response.status + ' ' + await response.text(), String)`;
   await foreign.evaluate(`navigator.sendBeacon(${url}, ${body})`);
   for (const more of ['', "mode: 'no-cors'", "mode: 'no-cors', referrerPolicy: 'no-referrer'"])
     await foreign.evaluate(repeat(more));
@@ -66,8 +66,10 @@ async function refuseForeignPage(route: string, host: string): Promise<void> {
     Object.assign(document.forms[0], { action: ${url} }).submit();
   })`);
   expect(site.outside.errands).toBe(errands);
-  await tab.evaluate(repeat());
-  expect(site.outside.errands, "the same request from the shop's page").toBe(errands + 1);
+  // The client repeats a request after a network error or a temporary status, and a bare fetch does not.
+  let reply = '';
+  await until(async () => !/^(TypeError|50[234] )/.test((reply = String(await tab.evaluate(repeat())))));
+  expect(site.outside.errands, `the same request from the shop's page got ${reply}`).toBe(errands + 1);
 }
 
 async function fillAmid(
