@@ -68,7 +68,10 @@ async function refuseForeignPage(route: string, host: string): Promise<void> {
   expect(site.outside.errands).toBe(errands);
   // The client repeats a request after a network error or a temporary status, and a bare fetch does not.
   let reply = '';
-  await until(async () => !/^(TypeError|50[234] )/.test((reply = String(await tab.evaluate(repeat())))));
+  await until(async () => {
+    reply = String(await tab.evaluate(repeat()));
+    expect(reply).not.toMatch(/^(TypeError|50[234] )/);
+  });
   expect(site.outside.errands, `the same request from the shop's page got ${reply}`).toBe(errands + 1);
 }
 
