@@ -19,6 +19,7 @@ export interface DnsServerOptions extends ListenOptions<HostAndPort> {
 /** A TCP connection is closed when it has brought no whole query for this time. */
 const idleMs = 10_000;
 const lengthBytes = 2;
+const maxBindTries = 20;
 const truncationLogIntervalMs = 60_000;
 
 /** Answers for a zone, over UDP and TCP at the same port. @throws RSerPoolError listen-failed, invalid-argument */
@@ -45,22 +46,34 @@ export async function startDnsServer(zone: Zone, options: DnsServerOptions): Pro
     const response = respond(query, takesLargeUdp(client.host) ? 'large-udp' : 'udp', client.host);
     if (response !== undefined) client.answer(response);
   };
-  // TCP first: for port 0 the system picks a number, and far fewer are taken in UDP.
-  const tcp = await listenStream(options, (socket) =>
-    serveTcp(socket, (query) => respond(query, 'tcp', socket.remoteAddress)),
+  return listenTcpAndUdp(
+    options,
+    (socket) => serveTcp(socket, (query) => respond(query, 'tcp', socket.remoteAddress)),
+    serveUdp,
   );
-  const udp = await listenUdp({ ...options, listen: tcp.bound as HostAndPort }, serveUdp).catch(
-    async (thrown: unknown) => {
+}
+
+/** For port 0, the system picks a port that is free for TCP only. If it is taken for UDP, this asks for another. */
+async function listenTcpAndUdp(
+  options: ListenOptions<HostAndPort>,
+  onConnection: (socket: Socket) => void,
+  onDatagram: (datagram: Buffer, client: UdpClient) => void,
+): Promise<Listener> {
+  for (let tries = 1; ; tries++) {
+    const tcp = await listenStream(options, onConnection);
+    try {
+      const udp = await listenUdp({ ...options, listen: tcp.bound as HostAndPort }, onDatagram);
+      return {
+        address: tcp.address,
+        async close() {
+          await Promise.all([tcp.close(0), udp.close(0)]);
+        },
+      };
+    } catch (thrown) {
       await tcp.close(0);
-      throw thrown;
-    },
-  );
-  return {
-    address: tcp.address,
-    async close() {
-      await Promise.all([tcp.close(0), udp.close(0)]);
-    },
-  };
+      if (options.listen.port !== 0 || tries === maxBindTries) throw thrown;
+    }
+  }
 }
 
 function truncationText(carrier: DnsCarrier): string {

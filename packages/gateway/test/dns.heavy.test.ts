@@ -1,10 +1,12 @@
 import { createSocket } from 'node:dgram';
 import { Resolver } from 'node:dns/promises';
 import { once } from 'node:events';
+import { Server as TcpServer } from 'node:net';
 import { buffer } from 'node:stream/consumers';
+import { freePorts } from '@rserpool/testkit';
 import dns, { type Answer, type OptAnswer, type Packet, type RecordType } from 'dns-packet';
 import fc from 'fast-check';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { type DnsCarrier, dnsResponse } from '../src/engines/dns-response.ts';
 import type { Server } from '../src/engines/server.ts';
 import { startDnsServer, Zone } from '../src/index.ts';
@@ -158,6 +160,55 @@ test('TCP answers every query of a connection', async () => {
   const socket = open(await portOf(startDnsServer(zone, options))).end(Buffer.concat([one, one]));
   const { bytes } = ask(zone, 'web.pool', 'A');
   expect([...(await buffer(socket))]).toEqual([0, bytes.length, ...bytes, 0, bytes.length, ...bytes]);
+});
+
+async function portTakenForUdp(): Promise<number> {
+  const [port = 0] = await freePorts(1);
+  const socket = createSocket('udp4');
+  await once(socket.bind(port, '127.0.0.1'), 'listening');
+  onTestFinished(() => void socket.close());
+  return port;
+}
+
+/** Makes the system pick this port for the next TCP listeners. */
+function pickForTcp(port: number, times: number): void {
+  const { listen } = TcpServer.prototype as { listen: (this: TcpServer, at: unknown) => TcpServer };
+  const spy = vi.spyOn(TcpServer.prototype, 'listen');
+  onTestFinished(() => spy.mockRestore());
+  for (let time = 1; time <= times; time++)
+    spy.mockImplementationOnce(function (this: TcpServer, at) {
+      return listen.call(this, { ...at, port });
+    });
+}
+
+test('port 0 skips ports that are free for TCP, but taken for UDP', async () => {
+  const { options } = await poolOf([]);
+  const taken = await portTakenForUdp();
+  pickForTcp(taken, 3);
+  const zone = zoneOf([server(1)]);
+  const port = await portOf(startDnsServer(zone, options));
+  expect(port).not.toBe(taken);
+  const resolver = new Resolver();
+  resolver.setServers([`127.0.0.1:${port}`]);
+  expect(await resolver.resolve4('web.pool')).toEqual(['192.0.2.1']);
+  const overTcp = await buffer(open(port).end(dns.streamEncode(query('web.pool', 'A'))));
+  expect(dns.streamDecode(overTcp).answers).toMatchObject([{ data: '192.0.2.1' }]);
+  await expect(once(open(taken), 'connect')).rejects.toThrow('ECONNREFUSED');
+});
+
+test('port 0 fails after 20 ports that are taken for UDP', async () => {
+  const { options } = await poolOf([]);
+  const taken = await portTakenForUdp();
+  pickForTcp(taken, 20);
+  await expect(startDnsServer(zoneOf([]), options)).rejects.toThrow(`cannot listen on 127.0.0.1:${taken}`);
+});
+
+test('an explicit port that is taken for UDP fails, and stays free for TCP', async () => {
+  const { options } = await poolOf([]);
+  const port = await portTakenForUdp();
+  const starting = startDnsServer(zoneOf([]), { ...options, listen: { host: '127.0.0.1', port } });
+  await expect(starting).rejects.toMatchObject({ code: 'listen-failed' });
+  await expect(once(open(port), 'connect')).rejects.toThrow('ECONNREFUSED');
 });
 
 test.each([

@@ -233,3 +233,20 @@ describe('a dispatcher', () => {
     expect(String((await once(next, 'data'))[0])).toContain('200 OK');
   });
 });
+
+test('an answering server at port 0 skips a port that is free for UDP, but taken for TCP', async () => {
+  const [taken = 0] = await freePorts(1);
+  const stranger = new Server().listen(taken, host);
+  await once(stranger, 'listening');
+  onTestFinished(() => void stranger.close());
+  const { bind } = UdpSocket.prototype as { bind: (this: UdpSocket, at: unknown) => UdpSocket };
+  vi.spyOn(UdpSocket.prototype, 'bind').mockImplementationOnce(function (this: UdpSocket, at: unknown) {
+    return bind.call(this, { ...(at as object), port: taken });
+  });
+  const server = await AnsweringServer.start({ host, port: 0 }, 'ben', () => undefined);
+  onTestFinished(() => server.close());
+  expect(server.address.port).not.toBe(taken);
+  const client = connect(server.address);
+  onTestFinished(() => void client.destroy());
+  await once(client, 'connect');
+});

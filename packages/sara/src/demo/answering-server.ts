@@ -11,6 +11,8 @@ import type { SipMessage } from '../sessions/sip/sip-message.ts';
 import { viaAddress } from '../sessions/sip/via.ts';
 import { headerOf, headersOf, writeMessage } from '../sessions/text-message.ts';
 
+const maxBindTries = 20;
+
 /** The simplest description of a call with audio. */
 export function audioDescription({ host, port }: Address): string {
   const where = `IN ${host.includes(':') ? 'IP6' : 'IP4'} ${host}`;
@@ -51,9 +53,12 @@ export class AnsweringServer {
    * @throws Error if the address is in use
    */
   static async start(at: Address, name: string, onCalls: (count: number) => void): Promise<AnsweringServer> {
-    const server = new AnsweringServer(openSocket(at, false), name, onCalls);
-    await server.#listener.listen();
-    return server;
+    for (let tries = 1; ; tries++) {
+      const server = new AnsweringServer(openSocket(at, false), name, onCalls);
+      await server.#listener.listen();
+      if (server.#listener.isListening || at.port !== 0 || tries === maxBindTries) return server;
+      server.close(); // the system has picked a port that is free for UDP only
+    }
   }
 
   close(): void {

@@ -29,6 +29,10 @@ export class TcpListener {
     this.#onSocket = onSocket;
   }
 
+  get isListening(): boolean {
+    return this.#server?.listening === true;
+  }
+
   /** Resolves after the first try. */
   async listen(): Promise<void> {
     const server = createServer({ keepAlive: true, keepAliveInitialDelay: keepAliveMs, noDelay: true });
