@@ -171,7 +171,7 @@ async function portTakenForUdp(): Promise<number> {
 }
 
 /** Makes the system pick this port for the next TCP listeners. */
-function pickForTcp(port: number, times: number): void {
+function pickForTcp(port: number, times: number) {
   const { listen } = TcpServer.prototype as { listen: (this: TcpServer, at: unknown) => TcpServer };
   const spy = vi.spyOn(TcpServer.prototype, 'listen');
   onTestFinished(() => spy.mockRestore());
@@ -179,6 +179,7 @@ function pickForTcp(port: number, times: number): void {
     spy.mockImplementationOnce(function (this: TcpServer, at) {
       return listen.call(this, { ...at, port });
     });
+  return spy;
 }
 
 test('port 0 skips ports that are free for TCP, but taken for UDP', async () => {
@@ -199,8 +200,9 @@ test('port 0 skips ports that are free for TCP, but taken for UDP', async () => 
 test('port 0 fails after 20 ports that are taken for UDP', async () => {
   const { options } = await poolOf([]);
   const taken = await portTakenForUdp();
-  pickForTcp(taken, 20);
+  const listen = pickForTcp(taken, 20);
   await expect(startDnsServer(zoneOf([]), options)).rejects.toThrow(`cannot listen on 127.0.0.1:${taken}`);
+  expect(listen).toHaveBeenCalledTimes(20);
 });
 
 test('an explicit port that is taken for UDP fails, and stays free for TCP', async () => {
