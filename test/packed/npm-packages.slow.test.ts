@@ -64,7 +64,7 @@ beforeAll(() => {
   writeFileSync(join(project, 'package.json'), '{}');
   const packed = run('npm', ['pack', join(root, 'dist/npm/rserpool')]);
   expect(packed.code, packed.output).toBe(0);
-  const installed = run('npm', ['install', '--offline', './rserpool-0.7.0.tgz']);
+  const installed = run('npm', ['install', '--offline', './rserpool-0.8.0.tgz']);
   expect(installed.code, installed.output).toBe(0);
 });
 
