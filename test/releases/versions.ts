@@ -16,4 +16,5 @@ export const versions: Readonly<Record<Release, Version>> = {
   '795df2c9': { version: '0.4.0', heading: 'From 0.4.0' },
   a936db05: { version: '0.5.0', heading: 'From 0.5.0' },
   '8e584990': { version: '0.6.0', heading: 'From 0.6.0' },
+  c7229710: { version: '0.7.0', heading: 'From 0.7.0' },
 };

@@ -12,7 +12,7 @@ const repository = fileURLToPath(new URL('../../..', import.meta.url));
 export const cacheFolder = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'rserpool');
 const cache = join(cacheFolder, 'releases');
 
-/** The released commits, oldest first. The first two call themselves 0.1.0; the others are 0.2.0 to 0.6.0. */
+/** The released commits, oldest first. The first two call themselves 0.1.0; the others are 0.2.0 to 0.7.0. */
 export const releases = [
   '98d3a0a',
   '6cb51ea1',
@@ -21,6 +21,7 @@ export const releases = [
   '795df2c9',
   'a936db05',
   '8e584990',
+  'c7229710',
 ] as const;
 export type Release = (typeof releases)[number];
 
