@@ -1,4 +1,5 @@
-// Builds the earlier releases ahead of the tests, which would otherwise wait for each build in turn.
-import { builtRelease, releases } from '@rserpool/testkit/releases';
+// Builds the releases ahead of the tests, which would otherwise wait for each build in turn. With `--recent`, only those of the gate.
+import { builtRelease, recentReleases, releases } from '@rserpool/testkit/releases';
 
-for (const release of releases.toReversed()) console.log((await builtRelease(release)).root);
+const wanted = process.argv.includes('--recent') ? recentReleases : releases;
+for (const release of wanted.toReversed()) console.log((await builtRelease(release)).root);

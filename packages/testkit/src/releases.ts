@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, rename, rm, symlink } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -11,6 +11,7 @@ const repository = fileURLToPath(new URL('../../..', import.meta.url));
 /** Holds what the tests keep between runs, outside the repository. */
 export const cacheFolder = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'rserpool');
 const cache = join(cacheFolder, 'releases');
+const tools = join(repository, 'node_modules');
 
 /** The released commits, oldest first. The first two call themselves 0.1.0; the others are 0.2.0 to 0.7.0. */
 export const releases = [
@@ -25,8 +26,12 @@ export const releases = [
 ] as const;
 export type Release = (typeof releases)[number];
 
+/** The gate builds only these, and runs their programs. The long checks cover the older ones. */
+export const recentReleases: readonly Release[] = releases.slice(-2);
+export const olderReleases: readonly Release[] = releases.slice(0, -2);
+
 export interface BuiltRelease {
-  /** The installed and built work tree. It is shared: do not write to it. */
+  /** The built work tree, without its development tools. It is shared: do not write to it. */
   readonly root: string;
   /** The `rserpool` command, as a script for `node`. */
   readonly command: string;
@@ -35,7 +40,7 @@ export interface BuiltRelease {
 }
 
 /**
- * Builds a release from git, once per machine. That takes about a minute, so await it at the top of a test
+ * Builds a release from git, once per machine. That may download packages, so await it at the top of a test
  * file, where no timeout applies.
  */
 export async function builtRelease(release: Release): Promise<BuiltRelease> {
@@ -48,20 +53,45 @@ export async function builtRelease(release: Release): Promise<BuiltRelease> {
   };
 }
 
+/** Copies files or folders of a release from git into an existing folder. It needs no build. */
+export async function extractRelease(release: Release, folder: string, ...paths: string[]): Promise<void> {
+  const archive = join(folder, 'source.tar');
+  await run('git', ['archive', '--output', archive, release, ...paths], { cwd: repository });
+  await run('tar', ['-xf', 'source.tar'], { cwd: folder });
+  await rm(archive);
+}
+
 /** Builds beside `root` and renames, so that nobody finds half a build. */
 async function build(release: Release, root: string): Promise<void> {
   await mkdir(cache, { recursive: true });
-  const cwd = await mkdtemp(`${root}-`);
+  const parent = await mkdtemp(`${root}-`);
+  const cwd = join(parent, 'tree');
   try {
-    await run('git', ['archive', '--output', join(cwd, 'source.tar'), release], { cwd: repository });
-    await run('tar', ['-xf', 'source.tar'], { cwd });
-    await run('npm', ['ci', '--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund'], { cwd });
-    await run('npm', ['run', 'build'], { cwd });
+    await mkdir(cwd);
+    await extractRelease(release, cwd);
+    const install = 'ci --omit=dev --prefer-offline --ignore-scripts --no-audit --no-fund';
+    await run('npm', install.split(' '), { cwd });
+    // The build finds this tree's compiler and bundler one folder up.
+    await symlink(tools, join(parent, 'node_modules'), 'junction');
+    await compile(cwd);
     await rename(cwd, root);
   } catch (cause) {
     if (existsSync(root)) return; // another process was faster
     throw new Error(`cannot build release ${release}, which takes a clone with its history`, { cause });
   } finally {
-    await rm(cwd, { recursive: true, force: true });
+    await rm(parent, { recursive: true, force: true });
   }
+}
+
+/** Does what the release's `npm run build:packages` does, without checking its types again. */
+async function compile(cwd: string): Promise<void> {
+  const node = (...args: string[]): Promise<unknown> => run(process.execPath, args, { cwd });
+  await node(join(tools, 'typescript-native/bin/tsc'), '-b', 'packages', '--noCheck');
+  // The first release has no bundles, and the second has no packed library.
+  if (!existsSync(join(cwd, 'packages/cli/bundle.js'))) return;
+  // The live page bundles this development dependency, and the command copies its licence from here.
+  await cp(join(tools, 'preact'), join(cwd, 'node_modules/preact'), { recursive: true });
+  await node('packages/web/build.js');
+  await node('packages/cli/bundle.js');
+  if (existsSync(join(cwd, 'scripts/npm-packages.ts'))) await node('--import', 'tsx', 'scripts/npm-packages.ts');
 }
