@@ -1,14 +1,15 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { build } from 'esbuild';
 import { failureTable, healthy } from '../../packages/testkit/src/failure-table/table.ts';
 import { readOptions, refuse } from '../../scripts/command-line.ts';
+import { linkPackages } from '../packed-library.ts';
 import { kinds } from './programs/pools.ts';
 import { RealSite } from './real-site.ts';
 
-const help = `Runs the table of server failures against sessions, RPC, the gateway, SARA and run. It needs root, nftables and a build.
+const help = `Runs the table of server failures against sessions, RPC, the gateway, SARA and run. It needs root, nftables and "npm run pack".
 
   npx tsx test/failure-table/main.ts [OPTIONS]
 
@@ -36,7 +37,7 @@ if (!['sctp-udp', 'tcp', 'tls'].includes(transport)) refuse('--transport: expect
 // It also takes the scratch folders that killed servers leave behind.
 const folder = mkdtempSync(join(tmpdir(), 'rserpool-failure-table-'));
 process.once('exit', () => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
-symlinkSync(resolve(checkout, 'node_modules'), join(folder, 'node_modules'));
+linkPackages(folder, resolve(checkout));
 await build({
   entryPoints: ['client', 'registrars', 'server'].map((name) =>
     join(import.meta.dirname, `programs/${name}.ts`),

@@ -1,9 +1,10 @@
 // Prepares the folder that all rows share.
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
+import { linkPackages } from '../packed-library.ts';
 
 export const root = join(import.meta.dirname, '../..');
 
@@ -22,7 +23,7 @@ export async function bundleSweep(folder: string): Promise<void> {
 export async function bundlePrograms(folder: string, checkout: string): Promise<void> {
   const entryPoints = [join(import.meta.dirname, 'programs/*.ts')];
   await build({ ...forNode, entryPoints, outdir: folder, packages: 'external' });
-  symlinkSync(join(checkout, 'node_modules'), join(folder, 'node_modules'));
+  linkPackages(folder, checkout);
 }
 
 /** Makes `keys/anybody`, which has all roles, the key of a pair of dispatchers, and their certificate for SIP. */

@@ -21,6 +21,7 @@ import { until } from '@rserpool/testkit/until';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Lan, whyNoNetworks } from '@rserpool/testkit/lan';
 import type { Machine } from '@rserpool/testkit/lan';
+import { copyPackedPackages } from '../packed-library.ts';
 import { blocksOf, guideParts, readPage } from './page-blocks.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -96,7 +97,7 @@ async function follow(text: string): Promise<void> {
 
 function packTarball(): void {
   const packages = join(clone, 'dist/npm');
-  execFileSync(process.execPath, ['--import', 'tsx', 'scripts/npm-packages.ts', packages], { cwd: root });
+  copyPackedPackages(packages);
   execFileSync('npm', ['pack', '--silent', './rserpool'], { cwd: packages });
 }
 

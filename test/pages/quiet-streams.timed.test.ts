@@ -2,14 +2,16 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '@rserpool/testkit';
-import { CliProcess, endAll, startRegistrar } from '@rserpool/testkit/cli-process';
+import { CliProcess, startRegistrar } from '@rserpool/testkit/cli-process';
 import { lacks, missingLinux } from '@rserpool/testkit/needs';
 import { serve, silent } from 'rserpool';
 import { connect } from 'rserpool/browser';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { compileProgram } from '../packed-library.ts';
+import { cleanUp, temporaryFolder } from '../releases/project.ts';
 import type { News } from './crowd.ts';
 
-afterEach(endAll);
+afterEach(cleanUp);
 
 /** Beside connections, a process has up to this many files open. */
 const otherFiles = 60;
@@ -58,8 +60,7 @@ test.skipIf(lacks(missingLinux('/proc'), maxFiles < 20_000 ? 'needs `ulimit -Hn 
 
     const url = `http://127.0.0.1:${port}/v1/calls/news`;
     const crowd = new CliProcess([url, String(count)], {
-      program: join(import.meta.dirname, 'crowd.ts'),
-      nodeOptions: ['--import', 'tsx'],
+      program: compileProgram(join(import.meta.dirname, 'crowd.ts'), temporaryFolder()),
     });
     await crowd.event('ready');
     for (let second = 0; second < 30; second++) {

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { freePorts } from '@rserpool/testkit';
 import { CliProcess, startRegistrar } from '@rserpool/testkit/cli-process';
 import type { CliProcessOptions } from '@rserpool/testkit/cli-process';
+import { compileProgram } from '../packed-library.ts';
 import { cleanUp, temporaryFolder } from '../releases/project.ts';
 import { Balancer } from './balancer.ts';
 import { Ledger, Outside } from './outside.ts';
@@ -105,8 +106,7 @@ async function startProcesses(origin: string, outsidePort: number, ports: readon
   const { asap } = await startRegistrar();
   const within = ['env', `RSERPOOL_REGISTRAR=${asap}`];
   const shop = {
-    program: join(import.meta.dirname, 'instance.ts'),
-    nodeOptions: ['--import', 'tsx'],
+    program: compileProgram(join(import.meta.dirname, 'instance.ts'), temporaryFolder()),
     within: [
       ...within,
       `RSERPOOL_KEY=${randomBytes(32).toString('hex')}`,

@@ -1,12 +1,13 @@
 import { execFile } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { endAll } from '@rserpool/testkit/cli-process';
+import { linkPackages } from '../packed-library.ts';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const root = join(import.meta.dirname, '../..');
 const projects: string[] = [];
 
 /** This work tree, in the shape of a built release. */
@@ -27,7 +28,7 @@ export function project(installed: { readonly root: string }, contents: string):
   const folder = temporaryFolder();
   cpSync(fileURLToPath(new URL(contents, import.meta.url)), folder, { recursive: true });
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-  symlinkSync(join(installed.root, 'node_modules'), join(folder, 'node_modules'), 'junction');
+  linkPackages(folder, installed.root);
   return folder;
 }
 

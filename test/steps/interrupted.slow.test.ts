@@ -7,6 +7,7 @@ import { lacks, missingLinux } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
 import { connect, serve, silent } from 'rserpool';
 import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
+import { compileProgram } from '../packed-library.ts';
 import { cleanUp, temporaryFolder } from '../releases/project.ts';
 import { firstPriceCents, Outside } from './outside.ts';
 import type { Agent, Cart, Import } from './services.ts';
@@ -59,10 +60,10 @@ async function securedPools(outside: Outside) {
   onTestFinished(async () => {
     await Promise.all([served.abort(), ...Object.values(pools).map((pool) => pool.close())]);
   });
+  const program = compileProgram(join(import.meta.dirname, 'main.ts'), temporaryFolder());
   const startServer = async (...args: readonly string[]): Promise<CliProcess> => {
     const server = new CliProcess(args, {
-      program: join(import.meta.dirname, 'main.ts'),
-      nodeOptions: ['--import', 'tsx'],
+      program,
       within: ['env', `RSERPOOL_REGISTRAR=${asap}`, `RSERPOOL_CREDENTIAL=${join(keys, 'server')}`],
     });
     await server.event('ready');
