@@ -1,31 +1,4 @@
-// A sample of the generated programs, with the releases on which each is right. `deploys/main.ts` compares all of them.
 import * as today from 'rserpool';
-import { describe, test, vi } from 'vitest';
-import { oldLibrary } from '../../packages/rserpool/test/old-library.ts';
-import { programs } from './deploys/programs.ts';
-import { runProgram } from './deploys/run-program.ts';
+import { testSample } from './deploys/sample.ts';
 
-vi.setConfig({ maxConcurrency: 12 }); // they mostly wait
-const libraries = { '0.5.0': await oldLibrary('a936db05'), '0.6.0': await oldLibrary('8e584990'), today };
-
-// In these, no result depends on a race with a timeout.
-describe.concurrent.each([
-  ['job-with-progress/resend/close-on-drain/short', ['0.5.0']],
-  ['collector/default/close-on-drain/stuck', ['0.5.0']],
-  ['collector/failover-listener/close-on-drain/stuck', ['0.5.0', '0.6.0']],
-  ['collector-with-login/resend/close-on-drain/stuck-in-first', ['0.5.0', '0.6.0']],
-  ['saves-then-stores/resend/close-on-drain/stuck', ['0.6.0']],
-  ['accepts-then-acknowledges/resend/close-on-drain/short', ['0.6.0']],
-  ['acknowledges-then-saves/resend/close-on-drain/short', []],
-  ['replies/default/crash/short', ['0.5.0', '0.6.0']],
-  ['stores-then-saves/resend/save-on-drain/stuck', []],
-  ['stores-then-saves/disconnect-listener/close-on-drain/stuck-in-last', []],
-])('%s', (name, rightReleases: readonly string[]) => {
-  const program = programs.find((each) => each.name === name);
-  if (program === undefined) throw new Error(`There is no program ${name}.`);
-
-  test.for(Object.entries(libraries))('on %s', async ([version, library], { expect }) => {
-    const faults = await runProgram(program, { client: library, server: library, transport: 'tcp' });
-    expect(faults.length === 0, faults.join()).toBe([...rightReleases, 'today'].includes(version));
-  });
-});
+testSample({ today });

@@ -1,55 +1,69 @@
-import { hash } from 'node:crypto';
 import { pathToFileURL } from 'node:url';
 import { builtRelease } from '@rserpool/testkit/releases';
 import type { Release } from '@rserpool/testkit/releases';
 import pLimit from 'p-limit';
 import * as today from 'rserpool';
 import { integerFrom, readOptions, refuse } from '../../../scripts/command-line.ts';
-import { compare, mixedVersions, sameVersion } from './compare.ts';
+import { readAlwaysWrong, writeAlwaysWrong } from './always-wrong.ts';
+import { compare } from './compare.ts';
 import type { Verdict } from './compare.ts';
 import { programs } from './programs.ts';
 import type { Program } from './programs.ts';
 import type { Library } from './run-program.ts';
 
-const help = `Ends the sessions of generated programs, and fails if a program is right on 0.5.0 or 0.6.0 but not on this tree's build.
+const help = `Ends the sessions of generated programs, and fails if a program is right on a release since 0.5.0 but not on this tree's build.
 
   --only PATTERN   the programs whose name, SERVER/CLIENT/ENDING/BACKLOG, matches this regular expression
-  --mixed          with a peer of either release on one side; each program gets one of the four pairs
+  --mixed          with a peer of one of those releases on one side; each program gets one of the six pairs
   --turn N         shifts which transport and pair each program gets (default: 0)
   --verbose        also print the programs that are wrong on the releases too
+  --record         write the list of those programs
+
+Without --only, --turn, --verbose and --record, the programs of that list are left out.
 `;
 const options = readOptions(help, {
-  only: { type: 'string', default: '' },
+  only: { type: 'string' },
   mixed: { type: 'boolean', default: false },
-  turn: { type: 'string', default: '0' },
+  turn: { type: 'string' },
   verbose: { type: 'boolean', default: false },
+  record: { type: 'boolean', default: false },
 });
-const firstTurn = integerFrom(0, 'turn', options.turn);
-const chosen = programs.filter(({ name }) => new RegExp(options.only).test(name));
+const versions = options.mixed ? 'mixed' : 'same';
+const turn = integerFrom(0, 'turn', options.turn ?? '0');
+const isRecordedRun = options.only === undefined && options.turn === undefined;
+if (options.record && !isRecordedRun) refuse('--record: cannot be combined with --only or --turn');
+
+const usesRecord = isRecordedRun && !options.record && !options.verbose;
+const leftOut = usesRecord ? readAlwaysWrong(versions) : new Set();
+if (leftOut === undefined)
+  console.log('The recorded list is outdated, so all programs run. Write it with --record.');
+const chosen = programs.filter(
+  ({ name }) => new RegExp(options.only ?? '').test(name) && !leftOut?.has(name),
+);
 if (chosen.length === 0) refuse(`--only: no program matches '${options.only}'`);
 
 const load = async (release: Release): Promise<Library> =>
   (await import(pathToFileURL((await builtRelease(release)).library).href)) as Library;
-const libraries = { today, '0.5.0': await load('a936db05'), '0.6.0': await load('8e584990') };
-const comparisons = options.mixed ? mixedVersions : [sameVersion];
-const settings = (['sctp-udp', 'tcp'] as const).flatMap((transport) =>
-  comparisons.map((comparison) => ({ transport, comparison })),
-);
-const counts = { right: 0, 'wrong on the releases too': 0, broken: 0 };
+const libraries = {
+  today,
+  '0.5.0': await load('a936db05'),
+  '0.6.0': await load('8e584990'),
+  '0.7.0': await load('c7229710'),
+};
+const results = new Map<Program, Verdict['result']>();
+const programsThatAre = (result: Verdict['result']): Program[] =>
+  chosen.filter((program) => results.get(program) === result);
 
 async function verdictOf(program: Program): Promise<Verdict> {
-  const turn = firstTurn + hash('sha256', program.name, 'buffer').readUInt8();
-  const setting = settings[turn % settings.length];
-  if (setting === undefined) throw new Error('There is no setting to run programs in.');
   try {
-    return await compare(program, setting.comparison, libraries, setting.transport);
+    return await compare(program, libraries, versions, turn);
   } catch (error) {
     return { result: 'broken', text: `${program.name}: ${String(error)}` };
   }
 }
 
-function report({ result, text }: Verdict): void {
-  counts[result]++;
+function report(program: Program, { result, text }: Verdict): void {
+  results.set(program, result);
   if (result === 'broken' || (options.verbose && result !== 'right')) console.log(`${result}: ${text}`);
 }
 
@@ -60,17 +74,18 @@ await pLimit(60).map(chosen, async (program) => {
   if (verdict.result === 'broken') {
     console.log(`to be repeated: ${verdict.text}`);
     suspects.push(program);
-  } else report(verdict);
+  } else report(program, verdict);
 });
 
 // That load can take the last 400 ms of a drain from any version. Without it, a suspect must pass three times out of three.
 await pLimit(3).map(suspects, async (program) => {
   const verdicts = await Promise.all([verdictOf(program), verdictOf(program), verdictOf(program)]);
-  report(verdicts.find(({ result }) => result === 'broken') ?? verdicts[0]);
+  report(program, verdicts.find(({ result }) => result === 'broken') ?? verdicts[0]);
 });
-console.log(
-  Object.entries(counts)
-    .map(([result, count]) => `${count} ${result}`)
-    .join(', '),
+
+const counts = (['right', 'wrong on the releases too', 'broken'] as const).map(
+  (result) => `${programsThatAre(result).length} ${result}`,
 );
-process.exit(counts.broken === 0 ? 0 : 1);
+console.log(`${counts.join(', ')}, ${leftOut?.size ?? 0} left out as recorded`);
+if (options.record) writeAlwaysWrong(versions, programsThatAre('wrong on the releases too'));
+process.exit(programsThatAre('broken').length === 0 ? 0 : 1);
