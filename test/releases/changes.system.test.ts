@@ -4,14 +4,8 @@ import { join } from 'node:path';
 import { lacks } from '@rserpool/testkit/needs';
 import { builtRelease } from '@rserpool/testkit/releases';
 import { afterAll, describe, expect, test, vi } from 'vitest';
-import { expectRecordedResults, expectRightUseUnchanged } from './changes/expect-results.ts';
-import {
-  lastRelease,
-  needsSecondProgram,
-  programs,
-  programsIn,
-  whyNoNamespaces,
-} from './changes/programs.ts';
+import { runsInGate, testResults } from './changes/expect-results.ts';
+import { lastRelease, programs, programsIn, whyNoNamespaces } from './changes/programs.ts';
 import type { Program } from './changes/programs.ts';
 import { cleanUp } from './project.ts';
 
@@ -20,18 +14,12 @@ vi.setConfig({ maxConcurrency: 3, testTimeout: 480_000 }); // a test has up to f
 
 const released = programsIn(join((await builtRelease(lastRelease)).root, 'test/releases/changes'));
 
-test('no program of the last release is gone, or has left the gate', () => {
+test('no program of the last release is gone, or has become a slow one', () => {
   const pathOf = ({ release, file }: Program): string => `${release}/${file}`;
   expect(released).not.toEqual([]);
   expect(programs.map(pathOf)).toEqual(expect.arrayContaining(released.map(pathOf)));
 });
 
-describe.skipIf(lacks(whyNoNamespaces()))('keeps its results', () => {
-  for (const program of programs.filter(({ isSlow }) => !isSlow))
-    test.concurrent(`${program.release}/${program.name}`, () => expectRecordedResults(program));
-
-  for (const program of programs.filter(needsSecondProgram))
-    test.concurrent(`the second program of ${program.release}/${program.name}`, () =>
-      expectRightUseUnchanged(program),
-    );
+describe.skipIf(lacks(whyNoNamespaces()))('keeps its results', async () => {
+  for (const program of programs) if (await runsInGate(program)) testResults(program);
 });

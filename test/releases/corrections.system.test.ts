@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { lacks } from '@rserpool/testkit/needs';
-import { builtRelease } from '@rserpool/testkit/releases';
+import { builtRelease, recentReleases } from '@rserpool/testkit/releases';
 import { afterAll, describe, expect, test } from 'vitest';
 import { correctionProblems } from './changes/correction-rules.ts';
 import { expectRecordedResults, expectRightUseUnchanged } from './changes/expect-results.ts';
@@ -28,7 +28,8 @@ function onlyProgramIn(root: string) {
   return program;
 }
 
-await builtRelease('a936db05'); // here, no timeout applies
+const [previous = lastRelease] = recentReleases;
+await builtRelease(previous); // here, no timeout applies
 const library = pathToFileURL((await builtRelease(lastRelease)).library).href;
 
 /** The last release, except that a server's default policy is `random`. */
@@ -102,12 +103,12 @@ describe.skipIf(lacks(whyNoNamespaces()))('a changed default', () => {
 
 describe.skipIf(lacks(whyNoNamespaces()))('an edited second program of an earlier release', () => {
   test.each([
-    ['a936db05', lastRelease],
-    [lastRelease, 'a936db05'],
+    [previous, lastRelease],
+    [lastRelease, previous],
   ] as const)('fails if it differs from %s, although it agrees with %s', async (differing, agreeing) => {
     const root = folderWith({
-      'a936db05/version.mjs': '// Corrects 0.5.0: the version.',
-      'a936db05/version.right.mjs': `
+      [`${previous}/version.mjs`]: `// Corrects ${versions[previous].version}: the version.`,
+      [`${previous}/version.right.mjs`]: `
         import { readFileSync } from 'node:fs';
         console.log(JSON.parse(readFileSync('node_modules/rserpool/package.json')).version);`,
     });

@@ -9,7 +9,7 @@ export function isTimed(name: (typeof releases)[number], example: string): boole
   return releases.indexOf(name) >= releases.indexOf('a936db05') && example === '03-own-policy/main.ts';
 }
 
-/** The gate compiles all examples, but runs only those of the last release. The shop takes longer than all others together. */
+/** The gate runs only the examples of the last release. The shop takes longer than all others together. */
 export function runsInGate(name: (typeof releases)[number], example: string): boolean {
   return name === releases.at(-1) && example !== 'shop/main.ts' && !isTimed(name, example);
 }

@@ -1,17 +1,16 @@
 // The folders `files` hold what each release wrote or read. They are never rewritten.
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { SealedCookies } from '@rserpool/core';
 import { lacks, missingLinux } from '@rserpool/testkit/needs';
-import { builtRelease } from '@rserpool/testkit/releases';
+import { extractRelease, releases } from '@rserpool/testkit/releases';
 import { poolHandle, textBytes } from '@rserpool/wire';
+import { parseConversation } from '@rserpool/world';
 import { nodeCookieCrypto } from 'rserpool';
 import { afterEach, describe, expect, test } from 'vitest';
 import { CliProcess, startRegistrar } from '@rserpool/testkit/cli-process';
 import { RunStore } from '../../packages/simulator/src/campaign/run-store.ts';
-import { cleanUp, current, project, unpack } from './project.ts';
-
-const first = await builtRelease('98d3a0a');
+import { cleanUp, current, project, temporaryFolder, unpack } from './project.ts';
 
 afterEach(cleanUp);
 
@@ -60,22 +59,28 @@ test('a store of runs of 1cb8fd47 gives all its results, and keeps them when run
     expect(store.get(key)).toEqual(results);
 });
 
+test.each(releases)('the scenario files of %s are understood', async (release) => {
+  const [root, path] = [
+    temporaryFolder(),
+    `packages/${release === '98d3a0a' ? 'testkit' : 'world'}/conversations`,
+  ];
+  await extractRelease(release, root, path);
+  const files = readdirSync(join(root, path)).filter((file) => file.endsWith('.world'));
+  expect(files.length).toBeGreaterThan(60);
+  for (const file of files)
+    expect(() => parseConversation(readFileSync(join(root, path, file), 'utf8'), file)).not.toThrow();
+});
+
 const onLinux = describe.skipIf(lacks(missingLinux('env --chdir')));
 
 onLinux('the command', () => {
-  test.each([
-    ['then', first],
-    ['now', current],
-  ])('reads the configuration, keys and variables of 98d3a0a: %s', async (_, { command: program }) => {
+  test('reads the configuration, keys and variables of 98d3a0a', async () => {
     const within = ['env', '--chdir', project(current, '98d3a0a/files')];
-    const registrar = new CliProcess(['registrar', '--config', 'registrar.yaml'], { program, within });
+    const registrar = new CliProcess(['registrar', '--config', 'registrar.yaml'], { within });
     const { asap, enrp } = await registrar.event('ready');
     const variables = ['RSERPOOL_CONFIG=serve.json', `RSERPOOL_REGISTRAR=${String(asap)}`];
-    await new CliProcess(['serve', 'ping-pong'], { program, within: [...within, ...variables] }).event(
-      'ready',
-    );
+    await new CliProcess(['serve', 'ping-pong'], { within: [...within, ...variables] }).event('ready');
     const dump = new CliProcess(['dump', '--json', String(enrp)], {
-      program,
       within: [...within, 'RSERPOOL_TLS_PSK_FILE=tls-keys.txt'],
     });
     const element = {

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { builtRelease, releases } from '@rserpool/testkit/releases';
+import { builtRelease, recentReleases, releases } from '@rserpool/testkit/releases';
 import { readOptions } from '../../scripts/command-line.ts';
 import { brokenTypes } from './broken-types.ts';
 import { commandSurface } from './command.ts';
@@ -10,14 +10,15 @@ import { parseReport, reportText, without } from './report.ts';
 import { typeSurface } from './types.ts';
 
 const help = `Fails if something that programs may rely on has disappeared: an export, member, argument, command, flag, default
-of a flag, environment variable, route or metric of test/surface/promised.txt. It also fails if, compared with a
-release since 0.2.0, an argument has become narrower or a result has lost something. So that nothing stays
+of a flag, environment variable, route or metric of test/surface/promised.txt. It also fails if, compared with one of
+the last two releases, an argument has become narrower or a result has lost something. So that nothing stays
 unguarded, it fails on a name that the report lacks.
 
   npx tsx test/surface/main.ts          checks the built packages
   npx tsx test/surface/main.ts --add    adds what is new to the report instead
 
 Options
+  --all-releases  compare the types with every release since 0.2.0
   --tree FOLDER   another built work tree, such as that of a release
 
 Exit code 1: something is gone, has changed or is not recorded; 2: wrong options.
@@ -28,7 +29,8 @@ const heading = `# What the releases offer. Written by "npx tsx test/surface/mai
 # --flag:10s has this default.
 `;
 
-const { add, tree } = readOptions(help, {
+const { add, tree, ...options } = readOptions(help, {
+  'all-releases': { type: 'boolean', default: false },
   add: { type: 'boolean', default: false },
   tree: { type: 'string', default: fileURLToPath(new URL('../..', import.meta.url)) },
 });
@@ -50,7 +52,8 @@ if (add) writeFileSync(report, heading + reportText([...promised, ...added]));
 else {
   const gone = without(promised, [...present, ...withdrawn]);
   const changed: string[] = [];
-  for (const release of releases.slice(releases.indexOf('1cb8fd47')))
+  const compared = options['all-releases'] ? releases.slice(releases.indexOf('1cb8fd47')) : recentReleases;
+  for (const release of compared)
     changed.push(
       ...brokenTypes((await builtRelease(release)).root, tree).map((text) => `since ${release}: ${text}\n`),
     );

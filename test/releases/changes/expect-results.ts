@@ -1,9 +1,24 @@
-import { expect } from 'vitest';
+import { recentReleases } from '@rserpool/testkit/releases';
+import { expect, test } from 'vitest';
+import { verifyCachedOutput } from '../cached-output.ts';
 import { current } from '../project.ts';
 import { correctionProblems } from './correction-rules.ts';
-import { labelOf, lastRelease, outputOf, recordOf, secondProgramOf } from './programs.ts';
+import { labelOf, lastRelease, needsSecondProgram, outputOf, recordOf, secondProgramOf } from './programs.ts';
 import type { Program } from './programs.ts';
-import { isAsReleased, verifyReleasedOutput } from './verified-records.ts';
+import { isAsReleased, textsOf, verifyReleasedOutput } from './verified-records.ts';
+
+/** The gate has the quick programs of the last two releases, and those that are new or edited. The long checks have the others. */
+export async function runsInGate(program: Program): Promise<boolean> {
+  return !program.isSlow && (recentReleases.includes(program.release) || !(await isAsReleased(program)));
+}
+
+/** Declares the tests of a program, and of its second program. */
+export function testResults(program: Program): void {
+  const name = `${program.release}/${program.name}`;
+  test.concurrent(name, () => expectRecordedResults(program));
+  if (needsSecondProgram(program))
+    test.concurrent(`the second program of ${name}`, () => expectRightUseUnchanged(program));
+}
 
 /**
  * Runs a program on this tree, with and without the switch, and compares its output with its record. Only a program written for the last
@@ -28,7 +43,7 @@ export async function expectRecordedResults(program: Program, tree = current): P
 
 /**
  * Runs a correction's second program on the corrected release and on this tree. One that is new or edited also runs on the last release.
- * No record or cache stands in for any run.
+ * No record in the repository stands in for a release's output, since a change could edit that too.
  */
 export async function expectRightUseUnchanged(program: Program, tree = current): Promise<void> {
   const problems = correctionProblems(program);
@@ -37,10 +52,13 @@ export async function expectRightUseUnchanged(program: Program, tree = current):
   const baselines = new Set([program.release]);
   if (!(await isAsReleased(program))) baselines.add(lastRelease);
   const output = await outputOf(second, {}, tree);
+  expect(output.join('').trim(), `${second.file} must print its results`).not.toBe('');
   for (const release of baselines) {
-    const released = await outputOf(second, { release });
-    expect(released.join('').trim(), `${second.file} must print its results`).not.toBe('');
     const advice = `${second.file} has another result than on ${labelOf({ release })}. Make the change an option or a new name`;
-    expect(output, advice).toEqual(released);
+    await verifyCachedOutput(
+      [release, second.file, textsOf(program)],
+      () => outputOf(second, { release }),
+      (released) => expect(output, advice).toEqual(released),
+    );
   }
 }

@@ -23,7 +23,8 @@ export async function isAsReleased(program: Program): Promise<boolean> {
   );
 }
 
-function textsOf(program: Program, folder = program.folder): string[] {
+/** The texts of a program, its record, its second program and the shared modules. */
+export function textsOf(program: Program, folder = program.folder): string[] {
   // The modules that programs share are in subfolders.
   const sharedFiles = readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && entry.parentPath !== folder)

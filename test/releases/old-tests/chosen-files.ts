@@ -7,6 +7,7 @@
 // - the files of a936db05 that 795df2c9 also has, and those that fake timers or depend on real time;
 // - a936db05's `rserpool/node-listener` and `rserpool/client-hook-overlap`, whose mocks of the log miss the packed code;
 // - the files of 8e584990 that a936db05 also has, except `pool/message-uploads`, and those that fill a heap or make the host fail;
+// - the files of c7229710 whose subject 8e584990 already tests;
 // - `rserpool/mistakes`, a single snapshot of the wording of all messages, which any better message would fail;
 // - 2e7a7749's `cli/compatibility`, `gateway/agent` and `operations/servers`, which hang or throw when their mocks miss the packed code;
 // - files that need other servers, GNU parallel, several machines or the build of an older release;
@@ -225,6 +226,17 @@ export const chosenFiles: readonly TestFile[] = [
     'rserpool/rpc-steps': 32,
     'rserpool/rpc-types.slow': 3,
     'rserpool/rpc-values': 10,
+  }),
+  ...filesOf('c7229710', {
+    'gateway/silent-servers': 999,
+    'pool/commits.heavy': 999,
+    'pool/health-check': 999,
+    'pool/message-deploys.heavy': 999,
+    'pool/message-guarantees.heavy': 999,
+    'pool/misspelt-variables': 999,
+    'rserpool/browser/misuse': 999,
+    'rserpool/rpc/live-streams.heavy': 999,
+    'rserpool/rpc/setup-mistakes.heavy': 999,
   }),
 ];
 

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { lacks, missingLinux } from '@rserpool/testkit/needs';
-import { builtRelease } from '@rserpool/testkit/releases';
-import { afterEach, describe, expect, test } from 'vitest';
+import { builtRelease, releases } from '@rserpool/testkit/releases';
+import { afterEach, describe, expect, test, vi } from 'vitest';
 import { CliProcess } from '@rserpool/testkit/cli-process';
 import { cleanUp, current, project } from './project.ts';
 import { credentialsOf, Group, registrarPair, rserpool, stateKeyOnly } from './rolling.ts';
@@ -10,11 +10,6 @@ import type { Version } from './rolling.ts';
 
 const first = await builtRelease('98d3a0a');
 const second = await builtRelease('6cb51ea1');
-const third = await builtRelease('1cb8fd47');
-const fourth = await builtRelease('2e7a7749');
-const fifth = await builtRelease('795df2c9');
-const sixth = await builtRelease('a936db05');
-const seventh = await builtRelease('8e584990');
 
 const patient = { timeout: 60_000 };
 
@@ -26,20 +21,21 @@ const origins = [
     compatibility: '0.1',
     secure: () => Promise.resolve(stateKeyOnly),
   },
-  { from: '1cb8fd47 over TLS', old: third, size: 3, compatibility: '', secure: () => credentialsOf(third) },
-  { from: '2e7a7749 over TLS', old: fourth, size: 2, compatibility: '', secure: () => credentialsOf(fourth) },
-  { from: '795df2c9 over TLS', old: fifth, size: 2, compatibility: '', secure: () => credentialsOf(fifth) },
-  { from: 'a936db05 over TLS', old: sixth, size: 2, compatibility: '', secure: () => credentialsOf(sixth) },
-  {
-    from: '8e584990 over TLS',
-    old: seventh,
-    size: 2,
-    compatibility: '',
-    secure: () => credentialsOf(seventh),
-  },
 ];
+for (const release of releases.slice(releases.indexOf('1cb8fd47'))) {
+  const old = await builtRelease(release);
+  const size = release === '1cb8fd47' ? 3 : 2;
+  origins.push({
+    from: `${release} over TLS`,
+    old,
+    size,
+    compatibility: '',
+    secure: () => credentialsOf(old),
+  });
+}
 
 // Each test keeps up to seven processes busy under the default timeouts, so they run one at a time.
+vi.setConfig({ testTimeout: 900_000 }); // only ends what hangs
 afterEach(cleanUp);
 
 const onLinux = describe.skipIf(lacks(missingLinux('signals and jobs')));

@@ -7,7 +7,7 @@ import { lacks, missingLinux } from '@rserpool/testkit/needs';
 import { builtRelease } from '@rserpool/testkit/releases';
 import type { Release } from '@rserpool/testkit/releases';
 import { until } from '@rserpool/testkit/until';
-import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { repeatsIn, startBank } from './bank/bank.ts';
 import { Customer, firstToken, receiptsFor, send } from './bank/customer.ts';
 import type { Habit } from './bank/customer.ts';
@@ -17,6 +17,7 @@ import { credentialsOf, environmentOf, Group, registrarPair } from './rolling.ts
 import type { Version } from './rolling.ts';
 import { versions } from './versions.ts';
 
+vi.setConfig({ testTimeout: 900_000 }); // only ends what hangs
 afterEach(cleanUp);
 
 const onLinux = describe.skipIf(lacks(missingLinux('signals')));
