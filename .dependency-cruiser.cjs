@@ -22,6 +22,10 @@ const rows = [
   'cli',
 ];
 
+/** The only files that the packages without RPC may import from the packages that have it. */
+const bridges =
+  '^packages/(gateway/src/engines/balancer|web/src/(scene/cast|events|pictures|plain-words|view))\\.ts$';
+
 /** @type {import('dependency-cruiser').IConfiguration} */
 module.exports = {
   forbidden: [
@@ -43,6 +47,16 @@ module.exports = {
       severity: 'error',
       comment: 'these build on the package pool alone, and must not get RPC through another package either',
       from: { path: '^packages/(pool|services|sara|run|simulator|operations|demo)/src/' },
+      to: {
+        path: '^packages/(call-engine|testkit|rserpool|opentelemetry|gateway|web|cli)/',
+        pathNot: bridges,
+      },
+    },
+    {
+      name: 'bridges-without-rpc',
+      severity: 'error',
+      comment: '`reachable` searches once for each pair of files, so it starts from only these few',
+      from: { path: bridges },
       to: { path: '^packages/(call-engine|rserpool)/', reachable: true },
     },
     {

@@ -39,6 +39,7 @@ const plants: readonly Plant[] = [
     ]),
   ),
   ['rserpool-without-rpc', 'simulator/src/through-gateway.ts', '../../gateway/src/with-rpc.ts'],
+  ['bridges-without-rpc', 'gateway/src/engines/balancer.ts', '../with-rpc.ts'],
   ['sctp-stands-alone', 'sctp/src/above.ts', '../../wire/src/index.ts'],
   ...['wire', 'core', 'sctp', 'world', 'transport', 'capture', 'pool', 'call-engine', 'rserpool'].map(
     (name): Plant => ['dependency-free', `${name}/src/declared.ts`, 'declared'],
