@@ -20,6 +20,16 @@ export function lacks(...reasons: readonly (string | undefined)[]): boolean {
   return true;
 }
 
+/**
+ * Whether tests of raw SCTP must be skipped, because the kernel's own SCTP would abort their associations; prints the reason.
+ * No installation can change that, so TEST_SKIPS=fail allows this skip.
+ */
+export function kernelAnswersSctp(): boolean {
+  const answers = existsSync('/proc/net/sctp');
+  if (answers) console.warn("skipped: the kernel's own SCTP would answer the packets");
+  return answers;
+}
+
 /** A reason for `lacks` if one of the programs is not on the PATH. */
 export function missingProgram(...names: readonly string[]): string | undefined {
   const folders = (process.env['PATH'] ?? '').split(delimiter);

@@ -1,13 +1,11 @@
-import { existsSync } from 'node:fs';
 import { NodeHost, RawLink, SctpEndpoint } from '@rserpool/sctp';
 import type { AssociationHandler, ReceivedMessage } from '@rserpool/sctp';
-import { lacks } from '@rserpool/testkit/needs';
+import { kernelAnswersSctp, lacks } from '@rserpool/testkit/needs';
 import { afterEach, describe, expect, it } from 'vitest';
 import { RawIpSocket } from '../src/sctp-raw/raw-ip-socket.ts';
 
 /** The reason why this machine cannot run these tests. */
 async function missing(): Promise<string | undefined> {
-  if (existsSync('/proc/net/sctp')) return "the kernel's own SCTP would answer the packets";
   try {
     (await RawIpSocket.open()).close();
     return undefined;
@@ -16,7 +14,7 @@ async function missing(): Promise<string | undefined> {
   }
 }
 
-const reason = await missing();
+const isSkipped = kernelAnswersSctp() || lacks(await missing());
 const open: (() => void)[] = [];
 afterEach(() => {
   for (const close of open.splice(0)) close();
@@ -37,8 +35,8 @@ interface Packet {
 /** From port 7 to port 9, without chunks, so that other listeners ignore it. */
 const packet = Uint8Array.of(0, 7, 0, 9, 1, 2, 3, 4, 0, 0, 0, 0);
 
-describe(`raw IP socket${reason === undefined ? '' : `: skipped, ${reason}`}`, () => {
-  it.skipIf(lacks(reason)).each([
+describe('raw IP socket', () => {
+  it.skipIf(isSkipped).each([
     ['IPv4', '127.0.0.1', '127.0.0.2'],
     ['IPv6', '::1', '::1'],
   ])('carries a packet over %s, and reports both addresses', async (_family, from, to) => {
@@ -52,7 +50,7 @@ describe(`raw IP socket${reason === undefined ? '' : `: skipped, ${reason}`}`, (
     expect(await received).toEqual({ bytes: [...packet], localAddress: to, remoteAddress: from });
   });
 
-  it.skipIf(lacks(reason))('drops packets that cannot be sent', async () => {
+  it.skipIf(isSkipped)('drops packets that cannot be sent', async () => {
     const sender = await socket();
     expect(() => sender.send(packet, '203.0.113.1', '127.0.0.1')).not.toThrow();
     expect(() => sender.send(packet, '127.0.0.1', 'nowhere')).not.toThrow();
@@ -60,7 +58,7 @@ describe(`raw IP socket${reason === undefined ? '' : `: skipped, ${reason}`}`, (
     expect(() => sender.send(packet, '127.0.0.1', '127.0.0.2')).not.toThrow();
   });
 
-  it.skipIf(lacks(reason))("carries associations of the project's own stack", async () => {
+  it.skipIf(isSkipped)("carries associations of the project's own stack", async () => {
     const host = new NodeHost();
     const server = new RawLink(await socket(), { localAddresses: ['127.0.0.2', '127.0.0.3'] });
     const client = new RawLink(await socket(), { localAddresses: ['127.0.0.1'] });

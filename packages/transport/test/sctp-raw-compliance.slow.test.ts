@@ -1,8 +1,7 @@
-import { existsSync } from 'node:fs';
 import type { RawSocket } from '@rserpool/sctp';
 import { transportCompliance } from '@rserpool/testkit';
 import type { ComplianceWorld } from '@rserpool/testkit';
-import { lacks } from '@rserpool/testkit/needs';
+import { kernelAnswersSctp, lacks } from '@rserpool/testkit/needs';
 import { describe, it } from 'vitest';
 import { CLibrary } from '../src/linux/c-library.ts';
 import { RawIpSocket } from '../src/sctp-raw/raw-ip-socket.ts';
@@ -11,7 +10,6 @@ import { unusedPort } from './support/unused-port.ts';
 
 /** The reason why this machine cannot run these tests. */
 async function missing(): Promise<string | undefined> {
-  if (existsSync('/proc/net/sctp')) return "the kernel's own SCTP would answer the packets";
   try {
     await SctpRawTransport.open();
     return undefined;
@@ -55,9 +53,8 @@ async function rawWorld(): Promise<ComplianceWorld> {
   };
 }
 
-const reason = await missing();
-const skipped = reason === undefined ? '' : `: skipped, ${reason}`;
-transportCompliance(`SCTP above IP${skipped}`, rawWorld, {
-  describe: describe.skipIf(lacks(reason)),
+const isSkipped = kernelAnswersSctp() || lacks(await missing());
+transportCompliance('SCTP above IP', rawWorld, {
+  describe: describe.skipIf(isSkipped),
   it,
 });

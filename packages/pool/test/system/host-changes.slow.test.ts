@@ -1,7 +1,7 @@
 // What happens to a host while its processes run: interfaces change, the firewall rejects packets, descriptors run out.
 import { Lan, whyNoNetworks } from '@rserpool/testkit/lan';
 import type { Machine } from '@rserpool/testkit/lan';
-import { lacks, missingProgram } from '@rserpool/testkit/needs';
+import { kernelAnswersSctp, lacks, missingProgram } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test } from 'vitest';
 
@@ -97,7 +97,7 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'prlimit')))('a run
     expect(await server.event('ready')).toBeDefined();
   });
 
-  test('serves at a new address over raw SCTP', async () => {
+  test.skipIf(kernelAnswersSctp())('serves at a new address over raw SCTP', async () => {
     const [changing, other] = twoMachines();
     const raw = ['--transport', 'sctp-raw', '--json'];
     await changing.run('registrar', '--asap', '0.0.0.0', ...raw).event('ready');
@@ -105,7 +105,7 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'prlimit')))('a run
     expect(await other.run('serve', 'echo', '--registrar', '10.9.0.77', ...raw).event('ready')).toBeDefined();
   });
 
-  test.each(['sctp-udp', 'sctp-raw'])(
+  test.each(kernelAnswersSctp() ? ['sctp-udp'] : ['sctp-udp', 'sctp-raw'])(
     'says once that the firewall rejects its packets, over %s',
     async (name) => {
       const [rejecting, other] = twoMachines();
