@@ -3,12 +3,9 @@ cache=${XDG_CACHE_HOME:-$HOME/.cache}/rserpool-cluster
 machine=$cache/machine # the root folder of every machine in the sandbox
 controllers='blkio cpu cpuacct cpuset devices freezer memory pids systemd'
 
-# For what no installation can change, so that CI skips the cluster too.
-cannot() { echo "cluster skipped: $1" && exit 0; }
-
-# For what could be installed or granted, so that CI must have it.
+# CI shows only whether a job has failed, so there a skip would look like a pass.
 lacks() {
-  [ "${CI:-}" = true ] || cannot "$1"
+  [ "${CI:-}" = true ] || { echo "cluster skipped: $1" && exit 0; }
   echo "cluster: cannot run here: $1" >&2
   exit 1
 }
@@ -22,14 +19,14 @@ lock_cache() {
 
 check_machine() {
   local name
-  [ "$(uname -sm)" = 'Linux x86_64' ] || cannot "it runs on Linux x86-64, and this is $(uname -sm)"
+  [ "$(uname -sm)" = 'Linux x86_64' ] || lacks "it runs on Linux x86-64, and this is $(uname -sm)"
   for name in $controllers; do
-    [ -e "/sys/fs/cgroup/$name/tasks" ] || cannot "it needs cgroup v1, and /sys/fs/cgroup/$name is no such hierarchy"
+    [ -e "/sys/fs/cgroup/$name/tasks" ] || lacks "it needs cgroup v1, and /sys/fs/cgroup/$name is no such hierarchy"
   done
-  [ -e /proc/sys/net/ipv6 ] || cannot 'the kernel has no IPv6'
+  [ -e /proc/sys/net/ipv6 ] || lacks 'the kernel has no IPv6'
   [ "$(id -u)" = 0 ] || lacks 'it needs root, to give the sandbox its user IDs and cgroups'
   grep -qsx VERSION_CODENAME=bookworm /etc/os-release || lacks 'it is made of the packages of Debian 12, and this is another system'
-  [ -w /sys/fs/cgroup/pids ] || cannot 'the cgroups of this machine are read-only'
+  [ -w /sys/fs/cgroup/pids ] || lacks 'the cgroups of this machine are read-only'
   for name in flock nsenter setpriv unshare; do command -v $name >/dev/null || lacks "$name (util-linux) is not installed"; done
-  unshare --user --mount --net true 2>/dev/null || cannot 'the kernel allows no user namespaces'
+  unshare --user --mount --net true 2>/dev/null || lacks 'the kernel allows no user namespaces'
 }

@@ -1,4 +1,4 @@
-// A step or a test file that no layer of .ci/long has would only ever run at night.
+// A test file that no step of .ci/long has would never run, and a step that no layer has would run only before a release.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -10,35 +10,38 @@ const linesOf = (program: string, ...args: string[]): string[] =>
   execFileSync(program, args, { cwd: root, encoding: 'utf8' }).trim().split('\n');
 
 /** The words of each step's command, by the step's name. */
-function stepsOf(...selection: string[]): Map<string, string[]> {
-  const lines = linesOf('bash', '.ci/long', '--list', ...selection).map((line) => line.split(/ +/));
+function stepsOf(script: string, ...selection: string[]): Map<string, string[]> {
+  const lines = linesOf('bash', `.ci/${script}`, '--list', ...selection).map((line) => line.split(/ +/));
   return new Map(lines.map(([name = '', ...command]) => [name, command]));
 }
 
-const longTestFiles = (kind: string): string[] => linesOf('git', 'ls-files', `*.${kind}.test.ts`);
-const foldersIn = (command: readonly string[] = []): string[] => command.filter((word) => word.endsWith('/'));
-
-test('the layers together have every step of the whole run, except those that install', () => {
-  const whole = [...stepsOf().keys()].filter((name) => name !== 'install' && name !== 'peers');
-  expect([...stepsOf(...layers).keys()]).toEqual(whole);
+test('the layers together have every step of the whole run', () => {
+  expect(stepsOf('long', ...layers)).toEqual(stepsOf('long'));
 });
 
-test('without a layer, no test is left out', () => {
-  expect([...stepsOf().values()].flatMap((command) => foldersIn(command))).toEqual([]);
+test.each(['run', 'long', 'search'])('each step of .ci/%s is in exactly one part', (script) => {
+  const parts = linesOf('bash', `.ci/${script}`, '--parts');
+  const names = parts.flatMap((part) => [...stepsOf(script, `--part=${part}`).keys()]);
+  expect(names.toSorted()).toEqual([...stepsOf(script).keys()].toSorted());
 });
 
-test.each(['slow', 'timed'])('each %s test file runs in exactly one layer', (kind) => {
-  const folders = layers.flatMap((layer) => foldersIn(stepsOf(layer).get(`test:${kind}`)));
-  for (const file of longTestFiles(kind))
+test.each(['slow', 'timed'])('each %s test file runs in exactly one step', (kind) => {
+  const commands = [...stepsOf('long', `test:${kind}:*`).values()];
+  const folders = commands.flat().filter((word) => word.endsWith('/'));
+  // The trial has a mode of its own.
+  const files = linesOf('git', 'ls-files', `*.${kind}.test.ts`, ':!test/trial/*.timed.test.ts');
+  expect(files).not.toEqual([]);
+  for (const file of files)
     expect([file, folders.filter((folder) => file.includes(folder)).length]).toEqual([file, 1]);
 });
 
 test('rpc has the checks of calls, and none of SARA or SCTP', () => {
-  const steps = stepsOf('rpc');
-  expect([...steps.keys()].filter((name) => name.startsWith('mutations:'))).toEqual([
-    'mutations:calls',
-    'mutations:steps',
+  const names = [...stepsOf('long', 'rpc').keys()];
+  expect(names.filter((name) => name.startsWith('test:'))).toEqual([
+    'test:slow:rpc',
+    'test:tls',
+    'test:timed:rpc',
   ]);
-  expect(steps.get('test:slow')).toContain('packages/rserpool/');
-  expect(steps.get('test:slow')).not.toContain('packages/sara/');
+  expect(names).toContain('pages');
+  expect(names).not.toContain('lab');
 });
