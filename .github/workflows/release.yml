@@ -40,6 +40,14 @@ jobs:
     needs: pack
     uses: ./.github/workflows/ci.yml
 
+  # A skipped job does not stop the release, so the run's summary says what was not checked.
+  unchecked-cluster:
+    if: ${{ !vars.CLUSTER_RUNNER }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - run: echo '::warning title=The cluster was skipped::This run does not check deploy/. Run ".ci/long --part=cluster" on a host with cgroup v1.'
+
   # Only this job can publish, and it runs no code of the repository or its dependencies.
   publish:
     needs: [audit, ci]
