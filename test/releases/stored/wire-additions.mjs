@@ -1,12 +1,8 @@
 // node wire-additions.mjs          prints a sample of each addition that 0.6.0 made to the protocols
 // node wire-additions.mjs FILE     prints how this build reads those under `stored` in the file, and what it writes for the same samples
 // The records depend on the samples, so they never change. The imports of inner modules may follow a refactoring.
-import { readFileSync } from 'node:fs';
 import * as wire from '@rserpool/wire';
-import { callMessage, readRequest } from './node_modules/@rserpool/call-engine/dist/call-messages.js';
-import { partnerMessages, textOf } from './node_modules/@rserpool/sara/dist/recovery/partner-messages.js';
-import { Partnership } from './node_modules/@rserpool/sara/dist/recovery/partnership.js';
-import { CallTable } from './node_modules/@rserpool/sara/dist/sessions/call-table.js';
+import { partnerMessages } from './node_modules/@rserpool/sara/dist/recovery/partner-messages.js';
 import { statusSchema } from './node_modules/@rserpool/sara/dist/status.js';
 import {
   decodeAddressOffer,
@@ -14,23 +10,23 @@ import {
 } from './node_modules/@rserpool/sctp/dist/chunks/address-offer.js';
 import { PacketReader } from './node_modules/@rserpool/sctp/dist/packet/packet-reader.js';
 import { PacketWriter } from './node_modules/@rserpool/sctp/dist/packet/packet-writer.js';
+import {
+  asap,
+  bytesOf,
+  callRequest,
+  element,
+  elementId,
+  hexOf,
+  notice,
+  poolHandle,
+  printSamples,
+  standbyDispatcher,
+} from './wire-samples.mjs';
 
-const hexOf = (bytes) => Buffer.from(bytes).toString('hex');
-const bytesOf = (hex) => Uint8Array.from(Buffer.from(hex, 'hex'));
-
-const asap = (message) => ({
-  written: hexOf(wire.encodeAsap(message, 'rfc')),
-  read: (hex) => wire.decodeAsap(bytesOf(hex)),
-});
 const enrp = (message) => ({
   written: hexOf(wire.encodeEnrp(message, 'rfc')),
   read: (hex) => wire.decodeEnrp(bytesOf(hex)),
 });
-
-function notice(sample) {
-  const { written, read } = asap({ type: 'error', causes: [wire.causeOfNotice(sample)] });
-  return { written, read: (hex) => read(hex).message.causes.map(wire.noticeOfCause) };
-}
 
 function addressOffer(chunk) {
   const writer = new PacketWriter({ sourcePort: 5_000, destinationPort: 3_863, verificationTag: 7 }, 1_200);
@@ -41,25 +37,6 @@ function addressOffer(chunk) {
     return decodeAddressOffer(reader);
   }
   return { written: hexOf(writer.finish()), read };
-}
-
-function callRequest(head) {
-  const message = callMessage(head);
-  return {
-    written: { ...message, data: Buffer.from(message.data).toString() },
-    read: (stored) => readRequest({ ...stored, data: Buffer.from(stored.data) }).head,
-  };
-}
-
-/** A dispatcher in virtual time, which is the standby of a partner with epoch 3. */
-function standbyDispatcher() {
-  const ignore = () => undefined;
-  const host = { nowMs: () => 0, setTimer: () => ({ cancel: ignore }), log: ignore, random: () => 0.5 };
-  const sent = [];
-  const events = { onActive: ignore, onStandby: ignore, send: (message) => sent.push(textOf(message)) };
-  const partnership = new Partnership(host, { id: 1 }, new CallTable(host, {}), events);
-  partnership.onMessage({ type: 'alive', id: 2, role: 'active', epoch: 3, version: 2 });
-  return { partnership, sent };
 }
 
 /** What a dispatcher tells its partner before and after it has lost its address, and what a standby makes of that. */
@@ -90,15 +67,6 @@ function dispatcherStatus(obstacle) {
   return { written: statusSchema.parse(status), read: (stored) => statusSchema.parse(stored) };
 }
 
-const poolHandle = wire.poolHandle('carts');
-const elementId = 0x8000_0001;
-const element = {
-  elementId,
-  homeRegistrarId: 1,
-  registrationLifeMs: 30_000,
-  userTransport: { protocol: 'sctp', use: 'data-control', addresses: ['192.0.2.1'], port: 5_000 },
-  policy: { name: 'round-robin' },
-};
 const readCounts = new Map([
   [0, 3],
   [255, 2 ** 40],
@@ -158,13 +126,4 @@ const samples = {
   'status with an obstacle': dispatcherStatus('eth0 is gone'),
 };
 
-const file = process.argv[2];
-const { stored } = file === undefined ? {} : JSON.parse(readFileSync(file, 'utf8'));
-const output = {};
-for (const [name, { written, read }] of Object.entries(samples))
-  output[name] = stored ? { read: read(stored[name]), written } : written;
-console.log(
-  JSON.stringify(output, (_, value) =>
-    value instanceof Map || value instanceof Uint8Array ? [...value] : value,
-  ),
-);
+await printSamples(samples);
