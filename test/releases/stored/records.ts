@@ -15,6 +15,8 @@ const firstReleases: Readonly<Record<string, Release>> = {
   'journals-rpc': '8e584990',
   'rpc-keys': '8e584990',
   'wire-additions': '8e584990',
+  'wire-additions-0.7': 'c7229710',
+  'stream-prefixes': 'c7229710',
 };
 
 /** Each program, with each release that has its feature. */
