@@ -3,7 +3,7 @@ import { buildProgram } from '../../packages/cli/src/program/program.ts';
 import { wordsOf } from './row.ts';
 import { shortRunningCommands, table } from './table.ts';
 
-type Command = ReturnType<typeof buildProgram>;
+type Command = Awaited<ReturnType<typeof buildProgram>>;
 
 /** A group such as `sara` counts as its members. */
 function namesOf(command: Command): string[] {
@@ -11,7 +11,7 @@ function namesOf(command: Command): string[] {
   return command.commands.flatMap(namesOf).map((name) => `${command.name()} ${name}`);
 }
 
-const commands = buildProgram(() => undefined).commands.flatMap(namesOf);
+const commands = (await buildProgram(() => undefined)).commands.flatMap(namesOf);
 
 function hasRow(command: string): boolean {
   const lines = Object.values(table).map(({ program }) => `${wordsOf(program).join(' ')} `);

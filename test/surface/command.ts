@@ -7,16 +7,13 @@ import { freePorts } from '@rserpool/testkit';
 import type { buildProgram } from '../../packages/cli/src/program/program.ts';
 import type { Entry } from './report.ts';
 
-type Command = ReturnType<typeof buildProgram>;
+type Command = Awaited<ReturnType<typeof buildProgram>>;
 
 /** Commands, flags, environment variables, routes and metrics of a built work tree. */
 export async function commandSurface(root: string): Promise<Entry[]> {
   const file = pathToFileURL(join(root, 'packages/cli/src/program/program.ts'));
   const built = (await import(file.href)) as { buildProgram: typeof buildProgram };
-  const commands = entriesOf(
-    built.buildProgram(() => undefined),
-    'command rserpool',
-  );
+  const commands = entriesOf(await built.buildProgram(() => undefined), 'command rserpool');
   const source = sourceOf(root);
   const texts = (pattern: RegExp): string[] => [...new Set(source.match(pattern))];
   return [

@@ -9,9 +9,9 @@ import { buildProgram } from './program/program.ts';
  */
 export async function main(argv: readonly string[]): Promise<number> {
   let exitCode: number = ExitCode.ok;
-  const program = buildProgram((code) => {
+  const program = await buildProgram((code) => {
     exitCode = code;
-  });
+  }, argv);
   try {
     await program.parseAsync(argv, { from: 'user' });
     return exitCode;

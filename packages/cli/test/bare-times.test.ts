@@ -53,13 +53,13 @@ test('a bare number that is too small is explained', async () => {
   expect((await runHere(['top', '--interval', '2'])).stderr).toContain("got '2', which means milliseconds");
 });
 
-test('the help of every time says what a bare number is', () => {
+test('the help of every time says what a bare number is', async () => {
   const optionsOf = (command: Command): readonly Option[] => [
     ...command.options,
     ...command.commands.flatMap(optionsOf),
   ];
   // The TTL of DNS is a count of seconds, and takes no unit.
-  const times = optionsOf(buildProgram(() => undefined)).filter(
+  const times = optionsOf(await buildProgram(() => undefined)).filter(
     ({ flags, long }) => /<(ms|seconds)>/.test(flags) && long !== '--ttl',
   );
   expect(times.length).toBeGreaterThan(50);

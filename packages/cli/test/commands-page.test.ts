@@ -51,7 +51,7 @@ function section(command: Command, sharedTexts: readonly string[]): string[] {
 }
 
 test(`the reference of the commands is what this writes: ${regenerate}`, async () => {
-  const program = buildProgram(() => undefined);
+  const program = await buildProgram(() => undefined);
   const shared = sharedOptions(below(program));
   const termWidth = Math.max(...shared.map(({ flags }) => flags.length));
   help.prepareContext({ helpWidth: columns });

@@ -18,10 +18,10 @@ function config(text: string): readonly string[] {
   return ['--config', join(folder, 'config.yaml')];
 }
 
-test('every command takes it', () => {
+test('every command takes it', async () => {
   const leaves = (command: Command): readonly Command[] =>
     command.commands.length === 0 ? [command] : command.commands.flatMap(leaves);
-  const lacking = leaves(buildProgram(() => undefined)).filter(
+  const lacking = leaves(await buildProgram(() => undefined)).filter(
     ({ options }) => !options.some(({ long }) => long === '--compatibility'),
   );
   expect(lacking.map((command) => command.name())).toEqual([]);

@@ -7,7 +7,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { commandTree, completionScript } from '../src/completion/completion-script.ts';
 import { buildProgram } from '../src/program/program.ts';
 
-const tree = commandTree(buildProgram(() => undefined));
+const tree = commandTree(await buildProgram(() => undefined));
 
 /** The completions that bash offers for the last word. */
 function complete(...words: readonly string[]): readonly string[] {

@@ -7,7 +7,7 @@ import { buildProgram } from '../src/program/program.ts';
 
 const docs = new URL('../../../docs/', import.meta.url);
 const page = (name: string): string => readFileSync(new URL(name, docs), 'utf8');
-const program = buildProgram(() => undefined);
+const program = await buildProgram(() => undefined);
 
 test('the reference lists the exit codes', () => {
   for (const [code, meaning] of exitCodeMeanings)

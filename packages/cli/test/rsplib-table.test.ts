@@ -17,7 +17,7 @@ const programs = section
       .map((row) => row.split('|')[4] ?? '')
       .join(' '),
   }));
-const { commands } = buildProgram(() => undefined);
+const { commands } = await buildProgram(() => undefined);
 
 test("the table has RSPLIB's nine programs", () => {
   expect(programs).toHaveLength(9);

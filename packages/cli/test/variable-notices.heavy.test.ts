@@ -27,3 +27,13 @@ test('a command warns about a misspelt variable of its own', async () => {
     expect.stringContaining('Did you mean RSERPOOL_LOG_LEVEL?'),
   ]);
 });
+
+test("another command's variable is no misspelling, even if it looks like one", async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  vi.stubEnv('RSERPOOL_TTY', 'true'); // of `run`; `dns` has RSERPOOL_TTL
+  vi.stubEnv('RSERPOOL_TTK', '1');
+  await runHere(['dns', 'Pool', '--listen', '127.0.0.1:no-port']); // fails after the check of variables
+  expect(warn.mock.calls.map(([text]) => String(text))).toEqual([
+    expect.stringContaining('RSERPOOL_TTK is ignored. Did you mean RSERPOOL_TTL?'),
+  ]);
+});

@@ -13,9 +13,9 @@ export const completionCommand = defineCommand({
     ['completion bash > /etc/bash_completion.d/rserpool', 'complete commands and options in every new bash'],
     ['completion fish > ~/.config/fish/completions/rserpool.fish', 'the same for fish'],
   ],
-  run({ output, program }, _settings, [shell]) {
+  async run({ output, loadWholeProgram }, _settings, [shell]) {
     const known = shells.find((candidate) => candidate === shell) ?? 'bash';
-    output.line(completionScript(known, commandTree(program)).trimEnd());
-    return Promise.resolve(ExitCode.ok);
+    output.line(completionScript(known, commandTree(await loadWholeProgram())).trimEnd());
+    return ExitCode.ok;
   },
 });

@@ -127,5 +127,4 @@ function checkStandardInput(values: RunValues, words: readonly string[]): void {
 }
 
 /** `rserpool run`: GNU parallel over the machines of a pool. */
-export const runCommand: CommandMaker = (finish) =>
-  withParallelRefusals(withParallelAliases(command(finish)));
+export const runCommand: CommandMaker = (host) => withParallelRefusals(withParallelAliases(command(host)));

@@ -32,7 +32,7 @@ const command = defineCommand({
   ],
   async run(context, values, operands) {
     respectNohup();
-    const { runAction } = await import('../sim/sim-actions.ts'); // no other command waits for the simulator to load
+    const { runAction } = await import('../sim/sim-actions.ts'); // help and completions do not wait for the simulator to load
     return runAction(context, values, operands);
   },
 });
@@ -41,8 +41,8 @@ const command = defineCommand({
 const subcommands: readonly CommandMaker[] = [];
 
 /** `rserpool sim`: runs experiments on the engines that ship. */
-export const simCommand: CommandMaker = (finish) => {
-  const sim = command(finish).enablePositionalOptions();
-  for (const make of subcommands) sim.addCommand(make(finish));
+export const simCommand: CommandMaker = (host) => {
+  const sim = command(host).enablePositionalOptions();
+  for (const make of subcommands) sim.addCommand(make(host));
   return sim;
 };

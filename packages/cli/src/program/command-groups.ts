@@ -1,76 +1,171 @@
-import { calcAppCommand } from '../commands/calcapp.ts';
-import { callCommand } from '../commands/call.ts';
-import { completionCommand } from '../commands/completion.ts';
-import { dashboardCommand } from '../commands/dashboard.ts';
-import { decodeCommand } from '../commands/decode.ts';
-import { demoCommand } from '../commands/demo.ts';
-import { dnsCommand } from '../commands/dns.ts';
-import { drainCommand } from '../commands/drain.ts';
-import { dumpCommand } from '../commands/dump.ts';
-import { fractalCommand } from '../commands/fractal.ts';
-import { gatewayCommand } from '../commands/gateway.ts';
-import { keysCommand } from '../commands/keys.ts';
-import { liveCommand } from '../commands/live.ts';
-import { measureCommand } from '../commands/measure.ts';
-import { pingCommand } from '../commands/ping.ts';
-import { proxyCommand } from '../commands/proxy.ts';
-import { registerCommand } from '../commands/register.ts';
-import { registrarCommand } from '../commands/registrar.ts';
-import { resolveCommand } from '../commands/resolve.ts';
-import { runCommand } from '../commands/run.ts';
-import { saraCommand } from '../commands/sara.ts';
-import { serveCommand } from '../commands/serve.ts';
-import { simCommand } from '../commands/sim.ts';
-import { statusCommand } from '../commands/status.ts';
-import { terminalCommand } from '../commands/terminal.ts';
-import { topCommand } from '../commands/top.ts';
-import { wiresharkCommand } from '../commands/wireshark.ts';
-import { worldCommand } from '../commands/world.ts';
 import type { CommandMaker } from './define-command.ts';
 
-/**
- * Every command under its heading in `rserpool --help`, with the line that describes it there. A command exists only if it stands
- * here. The order is the README's, and a line has at most 63 characters, so that it fits 80 columns.
- */
-export const commandGroups: Readonly<Record<string, readonly (readonly [CommandMaker, line: string])[]>> = {
+/** What the program knows of a command without loading it. */
+export interface CommandEntry {
+  readonly name: string;
+  /** Its line in `rserpool --help`: at most 63 characters, so that it fits 80 columns. */
+  readonly summary: string;
+  readonly load: () => Promise<CommandMaker>;
+}
+
+/** Every command under its heading in `rserpool --help`, in the README's order. A command exists only if it stands here. */
+export const commandGroups: Readonly<Record<string, readonly CommandEntry[]>> = {
   'Run and secure a pool': [
-    [registrarCommand, 'run a registrar, where servers register and clients find them'],
-    [serveCommand, 'run a server with a built-in service, such as echo'],
-    [callCommand, 'call a method of a pool, and print the result'],
-    [drainCommand, 'take servers out of service, or put them back'],
-    [keysCommand, 'make and renew the credentials for mutual TLS and roles'],
+    {
+      name: 'registrar',
+      summary: 'run a registrar, where servers register and clients find them',
+      load: async () => (await import('../commands/registrar.ts')).registrarCommand,
+    },
+    {
+      name: 'serve',
+      summary: 'run a server with a built-in service, such as echo',
+      load: async () => (await import('../commands/serve.ts')).serveCommand,
+    },
+    {
+      name: 'call',
+      summary: 'call a method of a pool, and print the result',
+      load: async () => (await import('../commands/call.ts')).callCommand,
+    },
+    {
+      name: 'drain',
+      summary: 'take servers out of service, or put them back',
+      load: async () => (await import('../commands/drain.ts')).drainCommand,
+    },
+    {
+      name: 'keys',
+      summary: 'make and renew the credentials for mutual TLS and roles',
+      load: async () => (await import('../commands/keys.ts')).keysCommand,
+    },
   ],
   'Look at a pool': [
-    [dumpCommand, 'list the pools, servers and peers that a registrar knows'],
-    [topCommand, 'watch pools, servers and their load in the terminal'],
-    [dashboardCommand, 'watch registrars, servers and clients in a browser'],
-    [statusCommand, 'show the reports that processes send with --status-server'],
-    [decodeCommand, 'print the RSerPool messages of a packet capture'],
-    [wiresharkCommand, 'set up Wireshark to show the traffic of a pool'],
+    {
+      name: 'dump',
+      summary: 'list the pools, servers and peers that a registrar knows',
+      load: async () => (await import('../commands/dump.ts')).dumpCommand,
+    },
+    {
+      name: 'top',
+      summary: 'watch pools, servers and their load in the terminal',
+      load: async () => (await import('../commands/top.ts')).topCommand,
+    },
+    {
+      name: 'dashboard',
+      summary: 'watch registrars, servers and clients in a browser',
+      load: async () => (await import('../commands/dashboard.ts')).dashboardCommand,
+    },
+    {
+      name: 'status',
+      summary: 'show the reports that processes send with --status-server',
+      load: async () => (await import('../commands/status.ts')).statusCommand,
+    },
+    {
+      name: 'decode',
+      summary: 'print the RSerPool messages of a packet capture',
+      load: async () => (await import('../commands/decode.ts')).decodeCommand,
+    },
+    {
+      name: 'wireshark',
+      summary: 'set up Wireshark to show the traffic of a pool',
+      load: async () => (await import('../commands/wireshark.ts')).wiresharkCommand,
+    },
   ],
   'Use pools with programs in any language': [
-    [registerCommand, 'keep an existing server in a pool while it is healthy'],
-    [proxyCommand, 'balance HTTP or TCP among the servers of a pool'],
-    [dnsCommand, 'answer DNS queries with the servers of pools'],
-    [gatewayCommand, 'let HTTP clients list servers and call their methods'],
-    [resolveCommand, 'print the address of a server of a pool'],
+    {
+      name: 'register',
+      summary: 'keep an existing server in a pool while it is healthy',
+      load: async () => (await import('../commands/register.ts')).registerCommand,
+    },
+    {
+      name: 'proxy',
+      summary: 'balance HTTP or TCP among the servers of a pool',
+      load: async () => (await import('../commands/proxy.ts')).proxyCommand,
+    },
+    {
+      name: 'dns',
+      summary: 'answer DNS queries with the servers of pools',
+      load: async () => (await import('../commands/dns.ts')).dnsCommand,
+    },
+    {
+      name: 'gateway',
+      summary: 'let HTTP clients list servers and call their methods',
+      load: async () => (await import('../commands/gateway.ts')).gatewayCommand,
+    },
+    {
+      name: 'resolve',
+      summary: 'print the address of a server of a pool',
+      load: async () => (await import('../commands/resolve.ts')).resolveCommand,
+    },
   ],
-  'Run jobs': [[runCommand, "run GNU parallel's command lines on many machines"]],
+  'Run jobs': [
+    {
+      name: 'run',
+      summary: "run GNU parallel's command lines on many machines",
+      load: async () => (await import('../commands/run.ts')).runCommand,
+    },
+  ],
   'Balance phone calls and video streams': [
-    [saraCommand, 'run SARA, a SIP and RTSP balancer whose calls outlive it'],
+    {
+      name: 'sara',
+      summary: 'run SARA, a SIP and RTSP balancer whose calls outlive it',
+      load: async () => (await import('../commands/sara.ts')).saraCommand,
+    },
   ],
-  'Simulate pools': [[simCommand, 'compare policies for selecting servers, or reproduce papers']],
+  'Simulate pools': [
+    {
+      name: 'sim',
+      summary: 'compare policies for selecting servers, or reproduce papers',
+      load: async () => (await import('../commands/sim.ts')).simCommand,
+    },
+  ],
   'Try it out': [
-    [demoCommand, 'start a pool of real processes, and kill some of them'],
-    [liveCommand, 'play with a pool that runs in a browser page'],
-    [pingCommand, 'ping a pool, and report replies, losses and failovers'],
-    [terminalCommand, 'send lines to a pool, and print the replies'],
-    [fractalCommand, 'let the servers of a pool compute a picture'],
+    {
+      name: 'demo',
+      summary: 'start a pool of real processes, and kill some of them',
+      load: async () => (await import('../commands/demo.ts')).demoCommand,
+    },
+    {
+      name: 'live',
+      summary: 'play with a pool that runs in a browser page',
+      load: async () => (await import('../commands/live.ts')).liveCommand,
+    },
+    {
+      name: 'ping',
+      summary: 'ping a pool, and report replies, losses and failovers',
+      load: async () => (await import('../commands/ping.ts')).pingCommand,
+    },
+    {
+      name: 'terminal',
+      summary: 'send lines to a pool, and print the replies',
+      load: async () => (await import('../commands/terminal.ts')).terminalCommand,
+    },
+    {
+      name: 'fractal',
+      summary: 'let the servers of a pool compute a picture',
+      load: async () => (await import('../commands/fractal.ts')).fractalCommand,
+    },
   ],
   'Do research': [
-    [calcAppCommand, 'put a synthetic workload on a pool, and report handling times'],
-    [measureCommand, 'compare least-used with least-used-dpf on real sockets'],
-    [worldCommand, 'simulate the failures of a scenario file, and check the result'],
+    {
+      name: 'calcapp',
+      summary: 'put a synthetic workload on a pool, and report handling times',
+      load: async () => (await import('../commands/calcapp.ts')).calcAppCommand,
+    },
+    {
+      name: 'measure',
+      summary: 'compare least-used with least-used-dpf on real sockets',
+      load: async () => (await import('../commands/measure.ts')).measureCommand,
+    },
+    {
+      name: 'world',
+      summary: 'simulate the failures of a scenario file, and check the result',
+      load: async () => (await import('../commands/world.ts')).worldCommand,
+    },
   ],
-  'Get help': [[completionCommand, 'print a completion script for bash, zsh or fish']],
+  'Get help': [
+    {
+      name: 'completion',
+      summary: 'print a completion script for bash, zsh or fish',
+      load: async () => (await import('../commands/completion.ts')).completionCommand,
+    },
+  ],
 };

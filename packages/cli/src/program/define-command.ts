@@ -10,13 +10,22 @@ import { addSettings, doubtfulTimes, givenSettings, settingValues } from '../set
 import { choice, type SettingTable, type SettingValues, withDefault } from '../settings/setting.ts';
 import { checkVariableNames, hasIgnoredRegistrarVariable, ignoredRegistrarText } from './variable-notices.ts';
 
+/** What the program provides to its commands. */
+export interface CommandHost {
+  /** Receives the exit code of the command. */
+  readonly finish: (code: number) => void;
+  /**
+   * Loads all commands, since a running command's siblings are placeholders without options. Call it only at the start: later, an
+   * upgrade may have replaced the files, or the process may have no free descriptor.
+   */
+  readonly loadWholeProgram: () => Promise<Command>;
+}
+
 /** Everything that a command needs to run. */
-export interface CommandContext {
+export interface CommandContext extends Pick<CommandHost, 'loadWholeProgram'> {
   readonly output: Output;
   readonly log: Log;
   readonly interruption: Interruption;
-  /** The whole program, for `completion`. */
-  readonly program: Command;
 }
 
 interface CommandArgument {
@@ -45,17 +54,17 @@ export interface CommandSpec<Table extends SettingTable> {
   run(context: CommandContext, settings: SettingValues<Table>, operands: readonly string[]): Promise<number>;
 }
 
-/** Creates a commander command that passes its exit code to `finish`. */
-export type CommandMaker = (finish: (code: number) => void) => Command;
+/** Creates a commander command. */
+export type CommandMaker = (host: CommandHost) => Command;
 
 /** A command that consists of others: `rserpool sara demo`. */
 export function commandGroup(name: string, summary: string, makers: readonly CommandMaker[]): CommandMaker {
-  return (finish) => {
+  return (host) => {
     const group = new Command(name)
       .description(summary)
       .helpOption('-h, --help', 'show this help')
       .exitOverride();
-    for (const make of makers) group.addCommand(make(finish));
+    for (const make of makers) group.addCommand(make(host));
     return group;
   };
 }
@@ -68,7 +77,7 @@ export function defineCommand<const Table extends SettingTable>(spec: CommandSpe
     ),
     compatibility: compatibilitySetting,
   };
-  return (finish) => {
+  return ({ finish, loadWholeProgram }) => {
     const command = new Command(spec.name)
       .description(spec.summary)
       .helpOption('-h, --help', 'show this help')
@@ -83,7 +92,7 @@ export function defineCommand<const Table extends SettingTable>(spec: CommandSpe
     command.addHelpText('after', helpText(spec));
     return command.action(async () => {
       const given = await givenSettings(command, everything);
-      checkVariableNames(command, everything, given);
+      await checkVariableNames(everything, given, loadWholeProgram);
       const interruption = new Interruption();
       const context = {
         output: streamOutput(
@@ -91,7 +100,7 @@ export function defineCommand<const Table extends SettingTable>(spec: CommandSpe
         ),
         log: stderrLog(settingValues(given, common).logLevel),
         interruption,
-        program: command.parent ?? command,
+        loadWholeProgram,
       };
       const operands = command.processedArgs.flat().filter((operand) => typeof operand === 'string');
       const endWatch = spec.isService === true ? watchDescriptors(context.log) : undefined;

@@ -1,16 +1,26 @@
-import { createRequire } from 'node:module';
 import { looksSecret } from '@rserpool/pool/internal';
 import { Command } from 'commander';
 import { exitCodeMeanings } from '../exit-code.ts';
+import { version } from '../version.ts';
 import { commandGroups } from './command-groups.ts';
+import type { CommandHost } from './define-command.ts';
 
-/** The whole command line interface. `finish` receives the exit code of the command. */
-export function buildProgram(finish: (code: number) => void): Command {
+/**
+ * The command line interface. Loading all commands would take much of a start. So for given arguments, only the command that they name
+ * is loaded. The others are placeholders with a name and a summary, which suffice for `rserpool --help` and for suggestions.
+ * @param finish receives the exit code of the command
+ * @param argv the arguments that the program will parse. Absent: all commands are loaded
+ */
+export async function buildProgram(
+  finish: CommandHost['finish'],
+  argv?: readonly string[],
+): Promise<Command> {
+  const host: CommandHost = { finish, loadWholeProgram: () => buildProgram(finish) };
   const program = new Command('rserpool')
     .description(
       'Reliable Server Pooling (RFC 5351-5356). Servers register in a pool, clients find them by its name, and sessions outlive their servers.',
     )
-    .version(versionText(), '-V, --version', 'show the version')
+    .version(versionText, '-V, --version', 'show the version')
     .helpOption('-h, --help', 'show this help')
     .configureHelp({ subcommandTerm: (command) => command.name() }) // arguments would leave no room for the summaries
     .exitOverride()
@@ -19,10 +29,20 @@ export function buildProgram(finish: (code: number) => void): Command {
     .addHelpText('after', exitCodeText());
   for (const [heading, commands] of Object.entries(commandGroups)) {
     program.commandsGroup(`${heading}:`);
-    for (const [make, line] of commands) program.addCommand(make(finish).summary(line));
+    for (const { name, summary, load } of commands) {
+      const isNeeded = argv === undefined || name === commandNameIn(argv);
+      const command = isNeeded ? (await load())(host) : new Command(name);
+      program.addCommand(command.summary(summary));
+    }
   }
   redactUsageErrors(program);
   return program.helpCommand('help [command]', 'show the options and examples of a command'); // joins the last group
+}
+
+/** The command that commander may run, or whose help it may show. No option of `rserpool` itself takes a value. */
+function commandNameIn(argv: readonly string[]): string | undefined {
+  const [first, second] = argv.filter((argument) => !argument.startsWith('-'));
+  return first === 'help' ? second : first;
 }
 
 /** Commander quotes the arguments that it rejects, such as all of `--tokn=SECRET`. */
@@ -35,12 +55,7 @@ function redactUsageErrors(command: Command): void {
   for (const subcommand of command.commands) redactUsageErrors(subcommand);
 }
 
-function versionText(): string {
-  const { version } = createRequire(import.meta.url)('#package.json') as {
-    readonly version: string;
-  };
-  return `rserpool ${version} (Node.js ${process.version}, SCTP in UDP unless --transport says otherwise)`;
-}
+const versionText = `rserpool ${version} (Node.js ${process.version}, SCTP in UDP unless --transport says otherwise)`;
 
 const settingsText = [
   'An option can also come from the environment or from a file (--config):',

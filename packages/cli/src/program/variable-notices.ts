@@ -1,18 +1,27 @@
 // Tells the user about environment variables that do not have the effect that they seem to have.
-import { readVariable, warnAboutMisspeltVariables } from '@rserpool/pool/internal';
+import { misspeltVariableTexts, readVariable, warnAboutMisspeltVariables } from '@rserpool/pool/internal';
 import type { Command } from 'commander';
 import { ExitCode, exitCodeOf } from '../exit-code.ts';
 import { type GivenSettings, writtenName } from '../settings/read-settings.ts';
 import type { SettingTable } from '../settings/setting.ts';
 
-/** Commands often share one environment, so the variable of another command is no mistake. */
-export function checkVariableNames(command: Command, table: SettingTable, given: GivenSettings): void {
-  const wanted = Object.entries(table)
+/**
+ * Commands often share one environment, so the variable of another command is no mistake. The other commands are loaded only if a
+ * variable looks like a misspelling of one of this command's.
+ */
+export async function checkVariableNames(
+  table: SettingTable,
+  given: GivenSettings,
+  loadWholeProgram: () => Promise<Command>,
+): Promise<void> {
+  const unset = Object.entries(table)
     .filter(
       ([name, { ignoresEnvironment }]) => ignoresEnvironment !== true && given.options[name] === undefined,
     )
     .map(([name]) => writtenName(name));
-  warnAboutMisspeltVariables([...wanted, 'config'], optionNamesBelow(rootOf(command)));
+  const wanted = [...unset, 'config'];
+  if (misspeltVariableTexts(wanted, Object.keys(table).map(writtenName)).length === 0) return;
+  warnAboutMisspeltVariables(wanted, optionNamesBelow(await loadWholeProgram()));
 }
 
 /** Whether a command has failed at its default address, although RSERPOOL_REGISTRAR may name another. */
@@ -31,10 +40,6 @@ export function hasIgnoredRegistrarVariable(
 
 export function ignoredRegistrarText(command: string): string {
   return `'${command}' does not read RSERPOOL_REGISTRAR, and has asked this machine. Pass the registrar's host or ENRP address: rserpool ${command} HOST`;
-}
-
-function rootOf(command: Command): Command {
-  return command.parent === null ? command : rootOf(command.parent);
 }
 
 function optionNamesBelow({ options, commands }: Command): string[] {

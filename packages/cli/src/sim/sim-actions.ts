@@ -30,6 +30,7 @@ import {
 import { CommandError, ExitCode } from '../exit-code.ts';
 import type { CommandContext } from '../program/define-command.ts';
 import { bringsMachines } from '../run/pool-settings.ts';
+import { version } from '../version.ts';
 import { simRules } from './compatibility.ts';
 import { poolRunner } from './pool-runner.ts';
 import { printResult } from './print-result.ts';
@@ -150,7 +151,7 @@ async function earlierFigures(
 }
 
 function runOptionsOf(
-  { interruption, program, log }: CommandContext,
+  { interruption, log }: CommandContext,
   values: SimValues,
   folder: string | undefined,
 ): RunOptions {
@@ -172,7 +173,7 @@ function runOptionsOf(
     onWarning: warn,
     onFailure: failurePrinter(),
     // bundle.js defines the commit.
-    version: `${program.version()?.split(' (', 1)[0]}, commit ${process.env['RSERPOOL_BUILT_FROM'] ?? 'unknown'}`,
+    version: `rserpool ${version}, commit ${process.env['RSERPOOL_BUILT_FROM'] ?? 'unknown'}`,
     ...(!values.quiet && process.stderr.isTTY && { onProgress: progressLine() }),
     ...(store !== undefined && { store }),
     ...(precision !== undefined && { precision: precision / 100 }),
