@@ -1,4 +1,4 @@
-import { ErrorCode, RSerPoolError } from 'rserpool';
+import { ErrorCode, RSerPoolError } from '@rserpool/pool';
 
 /** Exit codes of `rserpool`. {@link exitCodeMeanings} describes them in `--help`. */
 export const ExitCode = {

@@ -1,6 +1,7 @@
 // What the commands proxy, dns and gateway have in common.
 import { FollowedPool, GatewayMetrics } from '@rserpool/gateway';
 import type { Balance, FollowOptions, ListenAddress, Listener, ListenOptions } from '@rserpool/gateway';
+import { ErrorCode } from '@rserpool/pool';
 import {
   type HostAndPort,
   type HttpRoute,
@@ -10,7 +11,6 @@ import {
   textAnswer,
 } from '@rserpool/pool/internal';
 import type { Registry } from 'prom-client';
-import { ErrorCode } from 'rserpool';
 import { ExitCode } from './exit-code.ts';
 import { metricsRoute } from './metrics-route.ts';
 import type { CommandContext } from './program/define-command.ts';

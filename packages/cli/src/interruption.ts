@@ -1,4 +1,4 @@
-import type { Log } from 'rserpool';
+import type { Log } from '@rserpool/pool';
 import { ExitCode, CommandError } from './exit-code.ts';
 
 /** Stops a command on SIGINT, SIGTERM and, if wanted, when standard input closes. */

@@ -1,7 +1,6 @@
+import { type Log, logLine } from '@rserpool/pool';
 import { limitedLog } from '@rserpool/transport';
 import { idText, printable } from '@rserpool/wire';
-import { logLine } from 'rserpool';
-import type { Log } from 'rserpool';
 import { lossyStream } from './output/lossy-stream.ts';
 import { jsonText } from './output/output.ts';
 

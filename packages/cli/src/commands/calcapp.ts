@@ -1,11 +1,10 @@
+import { type PoolElement, PoolUser } from '@rserpool/pool';
 import { calcAppPool, runCalcAppUser, serveCalcApp } from '@rserpool/services';
 import type { CompletedJob, ServiceOptions } from '@rserpool/services';
 import { arrivalsOf } from '@rserpool/services/calcapp';
 import type { Arrival } from '@rserpool/services/calcapp';
 import { idText } from '@rserpool/wire';
 import { RandomStream } from '@rserpool/world';
-import { PoolUser } from 'rserpool';
-import type { PoolElement } from 'rserpool';
 import { ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { duration, flag, inGroup, integer, text, withDefault } from '../settings/setting.ts';

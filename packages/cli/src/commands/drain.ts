@@ -6,8 +6,8 @@ import {
   serverText,
   steerServers,
 } from '@rserpool/operations';
+import { parseLabels } from '@rserpool/pool';
 import { printable } from '@rserpool/wire';
-import { parseLabels } from 'rserpool';
 import { commandRulesOf } from '../compatibility.ts';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';

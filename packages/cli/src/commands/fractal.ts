@@ -1,8 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { reportUserStatus } from '@rserpool/operations';
+import { PoolUser } from '@rserpool/pool';
 import { computeFractal, type FractalPicture, fractalPool, mandelbrotSet } from '@rserpool/services';
 import { fractalPpid, idText } from '@rserpool/wire';
-import { PoolUser } from 'rserpool';
 import { ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { deadlineSetting, patience } from '../settings/deadline-setting.ts';

@@ -1,6 +1,6 @@
 import { reportUserStatus } from '@rserpool/operations';
+import { PoolUser } from '@rserpool/pool';
 import { PingPongClient, pingPongPool, type PingRun } from '@rserpool/services';
-import { PoolUser } from 'rserpool';
 import { idText, pingPongPpid } from '@rserpool/wire';
 import { ExitCode, exitCodeOf } from '../exit-code.ts';
 import type { Output } from '../output/output.ts';

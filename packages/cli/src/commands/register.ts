@@ -7,9 +7,9 @@ import {
   serverCheck,
   ServerMonitor,
 } from '@rserpool/gateway';
+import { fromWirePolicy, type PoolElement } from '@rserpool/pool';
 import type { ServerAddress } from '@rserpool/pool/internal';
 import { parsePolicy } from '@rserpool/wire';
-import { fromWirePolicy, type PoolElement } from 'rserpool';
 import { commandRulesOf } from '../compatibility.ts';
 import { ExitCode } from '../exit-code.ts';
 import { metricsSetting, serveMetrics } from '../gateway-service.ts';

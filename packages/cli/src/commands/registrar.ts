@@ -1,5 +1,6 @@
 import { defaultRegistrarLimits, defaultTimers, PayloadProtocol, type RegistrarEvent } from '@rserpool/core';
 import { reportStatus, type StatusReporter } from '@rserpool/operations';
+import { addressText, type Log, Registrar, type RegistrarOptions } from '@rserpool/pool';
 import {
   type HostAndPort,
   type HttpServer,
@@ -9,7 +10,6 @@ import {
 } from '@rserpool/pool/internal';
 import { limitedLog } from '@rserpool/transport';
 import { ComponentGroup, idText, poolHandleText } from '@rserpool/wire';
-import { addressText, type Log, Registrar, type RegistrarOptions } from 'rserpool';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { shutDownWithin } from '../interruption.ts';
 import { type CommandContext, defineCommand } from '../program/define-command.ts';

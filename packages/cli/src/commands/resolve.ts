@@ -1,5 +1,5 @@
+import { PoolUser } from '@rserpool/pool';
 import { hostAndPortText } from '@rserpool/pool/internal';
-import { PoolUser } from 'rserpool';
 import { ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { duration, flag, withDefault } from '../settings/setting.ts';

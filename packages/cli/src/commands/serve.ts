@@ -1,5 +1,6 @@
 import { PayloadProtocol } from '@rserpool/core';
 import { type ComponentStatus, reportStatus, sessionsText, type StatusReporter } from '@rserpool/operations';
+import { fromWirePolicy, type PoolElement } from '@rserpool/pool';
 import { readVariable } from '@rserpool/pool/internal';
 import { ComponentGroup, idText, parsePolicy, policySyntax } from '@rserpool/wire';
 import {
@@ -12,7 +13,6 @@ import {
   servePingPong,
   type ServiceOptions,
 } from '@rserpool/services';
-import { fromWirePolicy, type PoolElement } from 'rserpool';
 import { ExitCode } from '../exit-code.ts';
 import { shutDownWithin } from '../interruption.ts';
 import { type CommandContext, defineCommand } from '../program/define-command.ts';

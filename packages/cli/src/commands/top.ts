@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { type OpenWatch, openWatch } from '@rserpool/operations';
-import { silent } from 'rserpool';
+import { silent } from '@rserpool/pool';
 import { topScreen } from '../output/top-screen.ts';
 import { ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';

@@ -1,7 +1,7 @@
 import type { RegistrarEvent, RemovalReason } from '@rserpool/core';
 import { userAddressText } from '@rserpool/operations';
+import { logLine, type Registrar } from '@rserpool/pool';
 import { idText, poolHandleText } from '@rserpool/wire';
-import { logLine, type Registrar } from 'rserpool';
 
 /** For somebody who has started a registrar on their own machine, and has no server yet. The programs are those of the package's README. */
 export const firstSteps = `

@@ -1,6 +1,6 @@
+import { ErrorCode, type Log, RSerPoolError } from '@rserpool/pool';
 import { watchDescriptors } from '@rserpool/transport';
 import { Argument, Command } from 'commander';
-import { ErrorCode, type Log, RSerPoolError } from 'rserpool';
 import { compatibilitySetting } from '../compatibility.ts';
 import { Interruption } from '../interruption.ts';
 import { logLevels, stderrLog } from '../log.ts';

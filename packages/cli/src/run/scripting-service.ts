@@ -1,6 +1,6 @@
+import type { PoolElement } from '@rserpool/pool';
 import { serveScripting } from '@rserpool/run';
 import type { ServiceOptions } from '@rserpool/services';
-import type { PoolElement } from 'rserpool';
 import { flag, inGroup, integer, type SettingValues, text } from '../settings/setting.ts';
 import { respectNohup } from './hang-up.ts';
 

@@ -1,6 +1,6 @@
+import { PoolElement } from '@rserpool/pool';
 import { hostAndPortText, parseHostAndPort } from '@rserpool/pool/internal';
 import { AnsweringServer } from '@rserpool/sara';
-import { PoolElement } from 'rserpool';
 import { ExitCode } from '../exit-code.ts';
 import { shutDownWithin } from '../interruption.ts';
 import { defineCommand } from '../program/define-command.ts';

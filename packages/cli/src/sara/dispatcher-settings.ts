@@ -1,9 +1,8 @@
 import { isIP } from 'node:net';
+import { type Log, preSharedKeyTls } from '@rserpool/pool';
 import { type HostAndPort, hostAndPortText, parseHostAndPort } from '@rserpool/pool/internal';
 import { admissionKinds, affinities, latchings, sourceTest, whyUnusable } from '@rserpool/sara';
 import type { PartnerOptions, SaraDispatcherOptions } from '@rserpool/sara';
-import { preSharedKeyTls } from 'rserpool';
-import type { Log } from 'rserpool';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { checkOption, keyFileForm, readKeyFile, wrongOption } from '../settings/option-file.ts';
 import {

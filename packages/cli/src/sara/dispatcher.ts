@@ -1,9 +1,9 @@
 import { open } from 'node:fs/promises';
+import type { Log } from '@rserpool/pool';
 import { type HostAndPort, type HttpServer, hostAndPortText } from '@rserpool/pool/internal';
 import { SaraDispatcher, saraRulesOf } from '@rserpool/sara';
 import { LogFile } from '@rserpool/transport/log-file';
 import { idText } from '@rserpool/wire';
-import type { Log } from 'rserpool';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { wrongOption } from '../settings/option-file.ts';

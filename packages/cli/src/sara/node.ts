@@ -1,4 +1,5 @@
 import { keepRegistered } from '@rserpool/gateway';
+import { parseServiceAddress } from '@rserpool/pool';
 import { type ServerAddress, hostAndPortText } from '@rserpool/pool/internal';
 import {
   findLocalServer,
@@ -11,7 +12,6 @@ import {
   untilDrained,
 } from '@rserpool/sara';
 import type { Remaining } from '@rserpool/sara';
-import { parseServiceAddress } from 'rserpool';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { membershipPrinter } from '../output/membership.ts';
 import { defineCommand } from '../program/define-command.ts';

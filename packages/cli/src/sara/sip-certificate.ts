@@ -1,7 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
-import { WatchedFiles } from 'rserpool';
-import type { Log } from 'rserpool';
+import { type Log, WatchedFiles } from '@rserpool/pool';
 import { checkOption, readOptionFile, wrongOption } from '../settings/option-file.ts';
 
 const certificateOption = '--sip-tls-certificate';

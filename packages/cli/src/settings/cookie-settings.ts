@@ -1,6 +1,5 @@
+import { type CookieKeys, type Log, readTextFile, WatchedFiles } from '@rserpool/pool';
 import { describeText } from '@rserpool/pool/internal';
-import type { CookieKeys, Log } from 'rserpool';
-import { readTextFile, WatchedFiles } from 'rserpool';
 import { readKeyFile, wrongOption } from './option-file.ts';
 import { duration, flag, inGroup, integer, type SettingValues, text } from './setting.ts';
 

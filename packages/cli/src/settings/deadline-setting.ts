@@ -1,5 +1,5 @@
+import type { SessionOptions } from '@rserpool/pool';
 import type { SwitchOptions } from '@rserpool/pool/internal';
-import type { SessionOptions } from 'rserpool';
 import { commandRulesOf } from '../compatibility.ts';
 import { duration } from './setting.ts';
 

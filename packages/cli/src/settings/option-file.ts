@@ -1,7 +1,7 @@
-import { readTextFile, RSerPoolError } from 'rserpool';
+import { readTextFile, RSerPoolError } from '@rserpool/pool';
 import { CommandError, ExitCode } from '../exit-code.ts';
 
-export { keyFileForm, readKeyFile } from 'rserpool';
+export { keyFileForm, readKeyFile } from '@rserpool/pool';
 
 /**
  * Reads a file that an option names.

@@ -1,6 +1,6 @@
 import { PolicyRegistry, policyDefinitions } from '@rserpool/core';
+import type { Log, PolicyModule } from '@rserpool/pool';
 import { loadPolicyModule } from '@rserpool/services/calcapp';
-import type { Log, PolicyModule } from 'rserpool';
 import { checkOption, wrongOption } from './option-file.ts';
 import { type SettingValues, texts } from './setting.ts';
 

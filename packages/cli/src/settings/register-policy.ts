@@ -1,6 +1,6 @@
 import { commandSessions, type CustomPolicy } from '@rserpool/gateway';
+import type { Log } from '@rserpool/pool';
 import { PolicyReporter } from '@rserpool/pool/internal';
-import type { Log } from 'rserpool';
 import { wrongOption } from './option-file.ts';
 import { policyModuleAt } from './policy-settings.ts';
 import { writtenName } from './read-settings.ts';

@@ -1,8 +1,15 @@
+import {
+  type AnnounceOptions,
+  type ClientOptions,
+  type Labels,
+  type NetworkOptions,
+  parseLabels,
+  type PoolElementOptions,
+  transportNames,
+} from '@rserpool/pool';
 import { parseHostAndPort } from '@rserpool/pool/internal';
 import { defaultTransportTiming } from '@rserpool/transport';
 import { componentStatusPort } from '@rserpool/wire';
-import { parseLabels, transportNames } from 'rserpool';
-import type { AnnounceOptions, ClientOptions, Labels, NetworkOptions, PoolElementOptions } from 'rserpool';
 import { compatibilitySetting } from '../compatibility.ts';
 import {
   choice,

@@ -1,5 +1,4 @@
-import { readTlsFiles } from 'rserpool';
-import type { TlsFiles } from 'rserpool';
+import { readTlsFiles, type TlsFiles } from '@rserpool/pool';
 import { keyFileForm, wrongOption } from './option-file.ts';
 import { writtenName } from './read-settings.ts';
 import { flag, type SettingValues, text } from './setting.ts';
