@@ -1,5 +1,6 @@
-// Cold start: the CPU time to import the packed package, beside gRPC's. Each import has a fresh process, and all take turns.
-import { execFileSync } from 'node:child_process';
+// Cold start: the CPU time to import the packed package and to start its command, beside an import of gRPC. Each sample has a fresh
+// process, and ours take turns with gRPC's.
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +10,7 @@ import { median } from '../measures.ts';
 
 const options = readOptions(
   `npm run build && npx tsx bench/import/run.ts [OPTIONS]
-  --rounds N   processes for each entry point (default: 21)
+  --rounds N   processes for each entry point and command (default: 21)
   --short      one round, which only shows that the benchmark works
 `,
   { rounds: { type: 'string', default: '21' }, short: { type: 'boolean', default: false } },
@@ -24,35 +25,63 @@ const { user, system } = process.cpuUsage(before);
 console.log((user + system) / 1000);
 `;
 
-/** Installs the packages of this work tree in a project. @returns the path of its importer */
-function install(project: string): string {
+/** The same measure for a program that Node starts after this file. */
+const meter = `
+const before = process.cpuUsage();
+process.on('exit', () => {
+  const { user, system } = process.cpuUsage(before);
+  require('node:fs').writeSync(3, String((user + system) / 1000));
+});
+`;
+
+const env = { ...process.env, NODE_COMPILE_CACHE: undefined }; // a cold start has none
+
+/** Installs the packages of this work tree in a project. */
+function install(project: string): void {
   const pack = ['--import', 'tsx', 'scripts/npm-packages.ts', join(project, 'node_modules')];
   execFileSync(process.execPath, pack, { cwd: fileURLToPath(new URL('../..', import.meta.url)) });
-  const program = join(project, 'importer.mjs');
-  writeFileSync(program, importer);
-  return program;
+  writeFileSync(join(project, 'importer.mjs'), importer);
+  writeFileSync(join(project, 'meter.cjs'), meter);
 }
 
-function importCpuMs(program: string, entry: string): number {
-  const env = { ...process.env, NODE_COMPILE_CACHE: undefined }; // a cold start has none
-  return Number(execFileSync(process.execPath, [program, entry], { env, encoding: 'utf8' }));
+function importCpuMs(project: string, entry: string): number {
+  return Number(
+    execFileSync(process.execPath, ['importer.mjs', entry], { cwd: project, env, encoding: 'utf8' }),
+  );
+}
+
+function commandCpuMs(project: string, line: string): number {
+  const args = ['--require', './meter.cjs', 'node_modules/rserpool/bin/rserpool.js', ...line.split(' ')];
+  const { status, output } = spawnSync(process.execPath, args, {
+    cwd: project,
+    env,
+    stdio: ['ignore', 'ignore', 'inherit', 'pipe'],
+    encoding: 'utf8',
+  });
+  if (status !== 0) throw new Error(`rserpool ${line} failed with exit code ${status}`);
+  return Number(output[3]);
+}
+
+function compareWithGrpc(project: string, name: string, measureCpuMs: () => number): void {
+  const samples = Array.from({ length: rounds }, () => ({
+    grpcMs: importCpuMs(project, import.meta.resolve('@grpc/grpc-js')),
+    oursMs: measureCpuMs(),
+  }));
+  const grpcMs = median(samples.map((sample) => sample.grpcMs));
+  const oursMs = median(samples.map((sample) => sample.oursMs));
+  const ratio = (oursMs / grpcMs).toFixed(2);
+  console.log(`${name.padEnd(27)}${oursMs.toFixed(1)} ms; gRPC: ${grpcMs.toFixed(1)} ms; ratio ${ratio}`);
 }
 
 const folder = mkdtempSync(join(tmpdir(), 'rserpool-bench-'));
 try {
-  const program = install(folder);
-  const grpc = import.meta.resolve('@grpc/grpc-js');
+  install(folder);
   console.log(`CPU time of an import on Node ${process.versions.node}, median of ${rounds}`);
-  for (const entry of ['rserpool/rpc/handler', 'rserpool/rpc']) {
-    const samples = Array.from({ length: rounds }, () => ({
-      grpcMs: importCpuMs(program, grpc),
-      oursMs: importCpuMs(program, entry),
-    }));
-    const grpcMs = median(samples.map((sample) => sample.grpcMs));
-    const oursMs = median(samples.map((sample) => sample.oursMs));
-    const ratio = (oursMs / grpcMs).toFixed(2);
-    console.log(`${entry.padEnd(22)}${oursMs.toFixed(1)} ms; gRPC: ${grpcMs.toFixed(1)} ms; ratio ${ratio}`);
-  }
+  for (const entry of ['rserpool/rpc/handler', 'rserpool/rpc'])
+    compareWithGrpc(folder, entry, () => importCpuMs(folder, entry));
+  console.log('CPU time of a command; completion loads all commands');
+  for (const line of ['registrar --help', 'run --help', 'completion bash'])
+    compareWithGrpc(folder, `rserpool ${line}`, () => commandCpuMs(folder, line));
 } finally {
   rmSync(folder, { recursive: true });
 }
