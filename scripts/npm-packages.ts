@@ -6,6 +6,7 @@ import { cp, rm } from 'node:fs/promises';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { bundleBrowser, bundleLibrary, bundleSimulator } from './npm-packages/bundles.ts';
+import { publishedDeclarations } from './npm-packages/published-declarations.ts';
 import { author, repository, repositoryUrl } from './repository.ts';
 
 interface Entry {
@@ -161,7 +162,7 @@ function copyTypes(file: string, to: string): string {
   if (existsSync(copy)) return copy;
   mkdirSync(dirname(copy), { recursive: true });
   writeFileSync(copy, ''); // some import each other
-  const text = readFileSync(file, 'utf8').replace(
+  const text = publishedDeclarations(file).replace(
     /(?<=from |import\()['"]([^'"]+)['"]/g,
     (whole, target: string) => {
       const imported = declarationsOf(target, file);

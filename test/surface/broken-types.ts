@@ -63,7 +63,7 @@ export function brokenTypes(releaseRoot: string, root: string): string[] {
   const source = pairs.some(({ name }) => name === 'rserpool/rpc') ? samples + rpcSamples : samples;
   const program = compile(
     pairs.flatMap(({ old, now }) => [old, now]),
-    new Map([releaseRoot, root].map((tree) => [samplesIn(tree), source])),
+    (path) => ([releaseRoot, root].map(samplesIn).includes(path) ? source : undefined),
   );
   const checker = program.getTypeChecker();
   const comparison = new TypeComparison(checker);

@@ -41,13 +41,13 @@ export function modulesOf(root: string): Module[] {
 
 /**
  * One program for files of several work trees, so that its checker can relate their types.
- * @param texts files that exist only for the compiler, by their paths
+ * @param textOf the text of a file that exists only for the compiler, or that differs from the one on disk
  */
-export function compile(files: readonly string[], texts = new Map<string, string>()): ts.Program {
+export function compile(files: readonly string[], textOf?: (path: string) => string | undefined): ts.Program {
   const options = { module: ts.ModuleKind.NodeNext, strict: true, lib: ['lib.es2023.d.ts'], types: ['node'] };
   const host = ts.createCompilerHost(options);
   const cache = ts.createModuleResolutionCache(host.getCurrentDirectory(), (name) => name, options);
-  host.readFile = (path) => texts.get(join(path)) ?? ts.sys.readFile(path);
+  host.readFile = (path) => textOf?.(join(path)) ?? ts.sys.readFile(path);
   // The compiler takes packages of one name and version for the same, and would compare a work tree with itself.
   host.resolveModuleNameLiterals = (literals, importer, _, __, source) =>
     literals.map((literal) => {

@@ -7,12 +7,14 @@ import { commandSurface } from './command.ts';
 import { modulesOf } from './declarations.ts';
 import { environmentSurface } from './environment.ts';
 import { parseReport, reportText, without } from './report.ts';
+import { sctpInternalsProblems } from './sctp-internals.ts';
 import { typeSurface } from './types.ts';
 
 const help = `Fails if something that programs may rely on has disappeared: an export, member, argument, command, flag, default
 of a flag, environment variable, route or metric of test/surface/promised.txt. It also fails if, compared with one of
 the last two releases, an argument has become narrower or a result has lost something. So that nothing stays
-unguarded, it fails on a name that the report lacks.
+unguarded, it fails on a name that the report lacks. And it fails if SCTP's published types reach more or less of
+its internals than test/surface/sctp-internals.txt lists.
 
   npx tsx test/surface/main.ts          checks the built packages
   npx tsx test/surface/main.ts --add    adds what is new to the report instead
@@ -37,6 +39,7 @@ const { add, tree, ...options } = readOptions(help, {
 const report = new URL('promised.txt', import.meta.url);
 const promised = parseReport(readFileSync(report, 'utf8'));
 const withdrawn = parseReport(readFileSync(new URL('withdrawn.txt', import.meta.url), 'utf8'));
+const sctpInternals = parseReport(readFileSync(new URL('sctp-internals.txt', import.meta.url), 'utf8'));
 const modules = modulesOf(tree);
 const present = [
   ...typeSurface(modules),
@@ -66,4 +69,8 @@ else {
       `Not recorded; "npm run surface -- --add" promises these for good:\n${reportText(added)}`,
     );
   if (gone.length + changed.length + added.length > 0) process.exitCode = 1;
+  for (const problem of sctpInternalsProblems(modules, sctpInternals)) {
+    process.stdout.write(problem);
+    process.exitCode = 1;
+  }
 }

@@ -169,7 +169,7 @@ export class UdpLink extends SharedLink {
     return this.#watch.probe(localAddress, remote, onRefused);
   }
 
-  /** @internal */
+  /** @internal but released */
   tryPacket(
     packet: Uint8Array,
     localAddress: string,

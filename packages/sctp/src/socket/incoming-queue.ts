@@ -44,12 +44,12 @@ export class IncomingQueue<T> implements AsyncIterableIterator<T> {
     this.#flow = options.flow;
   }
 
-  /** The number of unread items. @internal */
+  /** The number of unread items. @internal but released */
   get size(): number {
     return this.#items.length - this.#first;
   }
 
-  /** Whether a loop waits for an item. @internal */
+  /** Whether a loop waits for an item. @internal but released */
   get hasPendingRead(): boolean {
     return this.#waiting.length > 0;
   }
@@ -79,7 +79,7 @@ export class IncomingQueue<T> implements AsyncIterableIterator<T> {
     }
   }
 
-  /** Drops the unread items. @internal */
+  /** Drops the unread items. @internal but released */
   clear(): void {
     for (const item of this.#items.slice(this.#first)) this.#taken(item);
   }
@@ -92,7 +92,7 @@ export class IncomingQueue<T> implements AsyncIterableIterator<T> {
     return this;
   }
 
-  /** @internal */
+  /** @internal but released */
   reader(): QueueReader<T> {
     const reader: QueueReader<T> = {
       next: () => this.#read(reader),

@@ -150,7 +150,7 @@ export class SocketAssociation
     return this.#up.promise;
   }
 
-  /** Resolves at the end, without waiting for unread messages. @internal */
+  /** Resolves at the end, without waiting for unread messages. @internal but released */
   get down(): Promise<AssociationEnd> {
     return this.#down.promise;
   }

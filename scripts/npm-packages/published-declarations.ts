@@ -1,0 +1,32 @@
+// The published types of SCTP reach its internal classes, so each of their members would become a promise to users.
+import { readFileSync } from 'node:fs';
+import ts from 'typescript';
+
+export function isSctpDeclarationFile(path: string): boolean {
+  return /[\\/]packages[\\/]sctp[\\/]dist[\\/].+\.d\.ts$/.test(path);
+}
+
+/**
+ * Reads a declaration file as users get it. SCTP's files lose their members with the tag `internal`, unless the words "but released"
+ * follow it. The compiler's option `stripInternal` would remove those too, and would hide internal members from the other packages of
+ * the workspace.
+ */
+export function publishedDeclarations(path: string): string {
+  const text = readFileSync(path, 'utf8');
+  if (!isSctpDeclarationFile(path)) return text;
+  const source = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
+  return unpublishedMembers(source).reduceRight(
+    (rest, { pos, end }) => rest.slice(0, pos) + rest.slice(end),
+    text,
+  );
+}
+
+/** In the order of the text. */
+function unpublishedMembers(node: ts.Node): ts.Node[] {
+  if (ts.isClassElement(node) || ts.isTypeElement(node)) {
+    const tag = ts.getJSDocTags(node).find(({ tagName }) => tagName.text === 'internal');
+    const isReleased = ts.getTextOfJSDocComment(tag?.comment)?.startsWith('but released') === true;
+    if (tag !== undefined && !isReleased) return [node];
+  }
+  return node.getChildren().flatMap(unpublishedMembers);
+}
