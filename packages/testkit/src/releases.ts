@@ -93,5 +93,6 @@ async function compile(cwd: string): Promise<void> {
   await cp(join(tools, 'preact'), join(cwd, 'node_modules/preact'), { recursive: true });
   await node('packages/web/build.js');
   await node('packages/cli/bundle.js');
-  if (existsSync(join(cwd, 'scripts/npm-packages.ts'))) await node('--import', 'tsx', 'scripts/npm-packages.ts');
+  if (existsSync(join(cwd, 'scripts/npm-packages.ts')))
+    await node('--import', 'tsx', 'scripts/npm-packages.ts');
 }
