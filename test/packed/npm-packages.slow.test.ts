@@ -296,7 +296,7 @@ function compile(source: string, options: readonly string[]): ReturnType<typeof 
 }
 
 test('the command finds its parts', () => {
-  expect(run('npx', ['--no-install', 'rserpool', '--version']).output).toMatch(/^rserpool 0\.7\.0 /);
+  expect(run('npx', ['--no-install', 'rserpool', '--version']).output).toContain('rserpool 0.8.0 (');
   expect(run('npx', ['rserpool', 'wireshark', '--folder', 'shark']).code).toBe(0);
   expect(readdirSync(join(project, 'shark/plugins'))).toEqual(['rserpool.lua']);
 });
