@@ -1,8 +1,9 @@
+import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { lacks, missingProgram } from '@rserpool/testkit/needs';
+import { kernelPrevents, lacks, missingProgram } from '@rserpool/testkit/needs';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { CliProcess } from '@rserpool/testkit/cli-process';
 import { Lan, whyNoNetworks } from '@rserpool/testkit/lan';
@@ -96,11 +97,18 @@ class CallLan {
   }
 }
 
+const sipHelper = 'ct helper sip { type "sip" protocol udp; l3proto ip; }';
+
+function missingSipHelper(): string | undefined {
+  const { status } = spawnSync('unshare', ['--net', 'nft', `table ip sip { ${sipHelper}; }`]);
+  return status === 0 ? undefined : 'the kernel has no SIP helper (nf_conntrack_sip)';
+}
+
 /** Has the kernel read the SIP messages of a machine, and expect their streams, which do not come. */
 function expectStreams(machine: Machine): void {
   const rules = `
 table ip sip {
-  ct helper sip { type "sip" protocol udp; l3proto ip; }
+  ${sipHelper}
   chain muted {
     type filter hook output priority raw
     udp dport 20000-20999 drop
@@ -186,7 +194,7 @@ describe.skipIf(lacks(reason))(
       await expect.poll(() => lan.dispatchers.flatMap(remainsOf), { timeout: 10_000 }).toEqual([]);
     });
 
-    test.skipIf(lacks(missingProgram('conntrack')))(
+    test.skipIf(lacks(missingProgram('conntrack')) || kernelPrevents(missingSipHelper()))(
       'the kernel relays the streams that its own SIP helper expects (needs conntrack)',
       async () => {
         const lan = await CallLan.start('kernel');
