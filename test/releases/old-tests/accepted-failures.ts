@@ -152,6 +152,14 @@ export const acceptedFailures: readonly AcceptedFailure[] = [
     reason: 'It spies on NodeHost, of which the packed library has its own copy.',
   },
   {
+    file: '2e7a7749 cli/bare-times',
+    test: 'the help of every time says what a bare number is',
+    error: 'command.options is not iterable',
+    kind: 'test of internals',
+    reason:
+      "It calls buildProgram, which is not published and now returns a promise. Today's test awaits it.",
+  },
+  {
     file: '8e584990 rserpool/rpc-options',
     test: 'the entry point has six values, and shares the classes of the root',
     error: '+   "liveStream",',
