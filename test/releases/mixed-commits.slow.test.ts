@@ -28,12 +28,13 @@ describe.each(mixes.filter((mix) => new Set(Object.values(mix)).size > 1))(
   'a client of $client, which moves from a server of $first to one of $second',
   ({ client, first, second }) => {
     test.each(['crash', 'drain'])('has each message once in its state after a %s', async (ending) => {
-      await using registrar = await today.Registrar.start({
+      const registrar = await today.Registrar.start({
         ...common,
         asap: '127.0.0.1:0',
         enrp: '127.0.0.1:0',
         timers: { keepAliveTimeoutMs: patienceMs },
       });
+      onTestFinished(() => registrar.stop()); // after the servers, which would otherwise wait for it
       const network = { ...common, registrars: [registrar.asapAddress] };
       const register = async (version: typeof first, serve: typeof append) => {
         const options = { ...network, pool: 'letters', commits: true, cookies, timeoutMs: patienceMs, serve };
