@@ -74,7 +74,7 @@ const waiting = values.row.flatMap((row) =>
   })),
 );
 if (!existsSync(join(checkout, 'packages/cli/dist/bundle')))
-  refuse(`run 'npm run build' in ${checkout} first`);
+  refuse(`run 'npm run pack' in ${checkout} first`);
 const obstacle = whyNoNetworks() ?? missingProgram('nft', 'openssl', 'prlimit', 'unshare');
 if (obstacle !== undefined) refuse(obstacle);
 
