@@ -34,8 +34,15 @@ export const callMutations: readonly Mutation[] = [
     name: 'no-call-given-up',
     broken: 'a call that kills its servers is sent to the next one for ever',
     file: 'client/pending-call.ts',
-    from: 'this.#losses === maxLosses',
-    to: 'this.#losses === Infinity',
+    from: 'this.#maxDeliveryAttempts ?? maxLosses',
+    to: 'this.#maxDeliveryAttempts ?? Infinity',
+  },
+  {
+    name: 'delivery-attempts-ignored',
+    broken: 'maxDeliveryAttempts is ignored',
+    file: 'client/pending-call.ts',
+    from: 'this.#maxDeliveryAttempts ?? maxLosses',
+    to: 'maxLosses',
   },
   {
     name: 'calls-of-another-server-run',

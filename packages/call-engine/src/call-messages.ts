@@ -103,6 +103,8 @@ export interface CallHead {
   readonly interrupted?: boolean | undefined;
   /** For a service with owners, in place of `key`, into which a gateway has put its own idea of who calls. */
   readonly ownerKey?: string | undefined;
+  /** The call is failing over. If it is a stream and the server is at `maxStreams`, the caller prefers `away` to an error. */
+  readonly mayMove?: boolean | undefined;
 }
 
 /**
@@ -224,11 +226,14 @@ export interface AnswerDetails {
   readonly finished?: boolean | undefined;
 }
 
+/** The reason of `away` for a stream with `mayMove`. */
+export const noStreamRoom = 'max-streams';
+
 /** Sends a session, or a call without one, to another server. Of its open calls, only `begun` have run here. */
 export interface Away {
   readonly type: 'away';
   readonly id: number;
-  /** 'moved', 'overloaded', 'no-state', or why the cookie was refused. */
+  /** 'moved', 'overloaded', 'max-streams', 'no-state', or why the cookie was refused. */
   readonly reason: string;
   readonly begun: readonly number[];
   /** The identifier of a server that has fewer sessions. */

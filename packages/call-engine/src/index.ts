@@ -9,6 +9,8 @@ export type { CallSession } from './client/call-session.ts';
 export type { CallClientOptions } from './client/client-options.ts';
 export type { SavedSession } from './client/held-state.ts';
 export type { PendingCall } from './client/pending-call.ts';
+export { withLosses } from './client/server-losses.ts';
+export type { LossCounts } from './client/server-losses.ts';
 export { historyNameOf, keyMarkOf, stepKeyMark, tokenNameOf } from './history-name.ts';
 export { measureJson, textHeapBytes } from './json-measure.ts';
 export type { JsonMeasure } from './json-measure.ts';

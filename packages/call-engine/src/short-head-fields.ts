@@ -38,6 +38,7 @@ export const fitsShortCall = fitCheck<CallHead>({
   page: 'json',
   interrupted: 'json',
   ownerKey: 'json',
+  mayMove: 'json',
 });
 
 export const fitsShortOpen = fitCheck<Open>({

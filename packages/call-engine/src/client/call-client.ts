@@ -5,6 +5,7 @@ import type { ClientParts, Searcher } from './client-parts.ts';
 import { JournalShelf } from './held-journal.ts';
 import type { SavedSession } from './held-state.ts';
 import { KeyRenewal } from './key-renewal.ts';
+import { LossWarnings } from './loss-warnings.ts';
 import { MethodSurvey } from './method-survey.ts';
 import type { PendingCall } from './pending-call.ts';
 import { RetryBudget } from './retry-budget.ts';
@@ -20,6 +21,7 @@ export class CallClient implements ClientParts {
   readonly renewal: KeyRenewal;
   readonly survey: MethodSurvey;
   readonly shelf = new JournalShelf();
+  readonly lossWarnings: LossWarnings;
   readonly #searching = new Set<Searcher>();
   #lastId = 0;
   #isClosed = false;
@@ -41,6 +43,7 @@ export class CallClient implements ClientParts {
       // A rolling restart must not overtake the renewal of cookies.
       letsServersGo: () => !this.renewal.isBusy,
     });
+    this.lossWarnings = new LossWarnings(options);
     this.choice = new ServerChoice(options, this.links);
     this.renewal = new KeyRenewal(options, this.links);
     this.survey = new MethodSurvey(options, this.links);

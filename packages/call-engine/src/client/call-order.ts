@@ -5,6 +5,7 @@ import type { CallFailure } from '../call-failures.ts';
 import type { CallMeta, PageRouting } from '../call-messages.ts';
 import type { KeyOrder } from '../server/key-scheme.ts';
 import type { EncodedValue } from '../values.ts';
+import type { LossCounts } from './server-losses.ts';
 
 /** What is to be called. */
 export interface CallOrder {
@@ -25,6 +26,8 @@ export interface CallOrder {
   readonly isDeadlineExplicit?: boolean;
   /** The application has given a signal, so it may have much less time than the deadline says. */
   readonly hasSignal?: boolean;
+  /** The call fails when this many servers are lost during it, as `ServerLosses` counts. Default: the client's. */
+  readonly maxDeliveryAttempts?: number | undefined;
   /** The property of the input that comes in parts; empty for the input itself. */
   readonly upload?: string | undefined;
   /** Defined if this client only relays the call. */
@@ -39,6 +42,8 @@ export interface PageOrder {
   /** Whether the page has lost an earlier run of the call. */
   readonly isInterrupted?: boolean | undefined;
   readonly position: CallPosition;
+  /** The servers that its earlier runs have lost. */
+  readonly losses?: LossCounts | undefined;
   /** The segments that it holds. With a state, they are also those of the saved session. */
   readonly journal: readonly Uint8Array[] | undefined;
   /** Its reader has left at that position, and the call has steps. */

@@ -1,9 +1,8 @@
-// Longer than most files, because it is one state machine: its invariants can only be checked in one place.
 import { TransportError } from '@rserpool/core';
 import type { FailoverReason } from '@rserpool/core';
 import { runInContext } from '@rserpool/core/internal';
 import { callFailures, failureOf, noAnswerText } from '../call-failures.ts';
-import { sealMethod } from '../call-messages.ts';
+import { noStreamRoom, sealMethod } from '../call-messages.ts';
 import { versionWith } from '../call-versions.ts';
 import type { Answer, Away, Received } from '../call-messages.ts';
 import { wrongHandover } from '../compatibility/item-replay.ts';
@@ -44,7 +43,7 @@ const tokenAlong = { calls: 8, forMs: 100 };
  */
 export class CallSession implements CallOwner {
   successor: number | undefined;
-  readonly #client: ClientParts;
+  readonly client: ClientParts;
   readonly #isSession: boolean;
   #phase: 'detached' | 'attached' | 'open' | 'closed' = 'detached';
   /** Defined exactly while it is `attached` or `open`. */
@@ -55,6 +54,8 @@ export class CallSession implements CallOwner {
   #home: ServerLink | undefined;
   /** Lasts from the first selection until a server answers a call. */
   #search: ServerSearch | undefined;
+  /** Servers at `maxStreams` that have sent it away during this failover. Each may do so once, and then fails the stream instead. */
+  #fullServers: number[] | undefined;
 
   /** Some are at the server only in the phase `open`. */
   readonly #calls = new CallQueue();
@@ -71,7 +72,7 @@ export class CallSession implements CallOwner {
   #isPumping = false;
 
   constructor(client: ClientParts, isSession: boolean, from?: SavedSession) {
-    this.#client = client;
+    this.client = client;
     this.#isSession = isSession;
     this.#state = new HeldState(from);
     if (from !== undefined) this.#onToken(from);
@@ -122,11 +123,12 @@ export class CallSession implements CallOwner {
    * @param repeats an earlier try of the same call
    */
   call(order: CallOrder, observer: CallObserver, repeats?: PendingCall): PendingCall {
-    const call = new PendingCall(this.#client.nextId(), this, order, observer, repeats);
-    call.journal ??= this.#client.shelf.copyFor(order);
+    const call = new PendingCall(this.client.nextId(), this, order, observer, repeats);
+    call.journal ??= this.client.shelf.copyFor(order);
     this.#calls.add(call);
     this.#wasIdle = false;
-    if (this.#phase === 'closed' || this.#client.isClosed) call.fail(callFailures.closed);
+    if (this.#phase === 'closed' || this.client.isClosed) call.fail(callFailures.closed);
+    else if (call.hasNoAttemptsLeft) call.fail(callFailures.gaveUp);
     else this.pump(call);
     return call;
   }
@@ -174,7 +176,7 @@ export class CallSession implements CallOwner {
   }
 
   shelve({ order, journal }: PendingCall): void {
-    if (journal !== undefined && this.#state.whole === undefined) this.#client.shelf.put(order, journal);
+    if (journal !== undefined && this.#state.whole === undefined) this.client.shelf.put(order, journal);
   }
 
   end(call: PendingCall, outcome: CallOutcome): void {
@@ -182,7 +184,7 @@ export class CallSession implements CallOwner {
     if (call === this.#calls.all[0]) this.#search?.forgetRefusal();
     this.#calls.remove(call);
     if (!call.mustNotFinish) this.shelve(call);
-    else if (call.journal !== undefined) this.#client.shelf.resize(call.order, call.journal);
+    else if (call.journal !== undefined) this.client.shelf.resize(call.order, call.journal);
     call.observer.onEnd(outcome);
     this.pump();
   }
@@ -213,19 +215,27 @@ export class CallSession implements CallOwner {
     }
     const answers = this.#state.install(cookie);
     this.#freshAtMs = undefined;
-    if (this.#sealedBy === undefined) this.#client.renewal.add(this);
+    if (this.#sealedBy === undefined) this.client.renewal.add(this);
     this.#sealedBy = this.#link?.welcome?.keys[0] ?? '';
     for (const answer of answers) this.#take(answer);
   }
 
   onAway({ reason, begun, to }: Away): void {
     this.successor = to;
-    this.#leave(reason === 'moved' ? 'closed' : 'rejected', ({ id }) => begun.includes(id), reason);
+    const isFull = reason === noStreamRoom;
+    if (isFull && this.#link !== undefined) (this.#fullServers ??= []).push(this.#link.element.elementId);
+    const hasBegun = ({ id }: PendingCall): boolean => begun.includes(id);
+    this.#leave(reason === 'moved' ? 'closed' : 'rejected', hasBegun, isFull ? undefined : reason);
   }
 
   onLinkLost(reason: FailoverReason): void {
-    // With a state, the calls behind the first one had not begun.
-    if (suspicious.has(reason)) this.#calls.sent.find(({ hasProgressed }) => !hasProgressed)?.suspect();
+    const link = this.#link;
+    if (link !== undefined && suspicious.has(reason)) {
+      // With a state, the calls behind the first one had not begun, unless its answer was lost with the server.
+      const { sent } = this.#calls;
+      const suspect = sent.find(({ hasProgressed }) => !hasProgressed);
+      for (const call of sent) call.onServerFailed(link, call === suspect);
+    }
     this.#leave(reason, ({ phase }) => phase === 'streaming' || reason !== 'rejected');
   }
 
@@ -236,11 +246,11 @@ export class CallSession implements CallOwner {
   }
 
   get #releasesWhenIdle(): boolean {
-    return this.#client.options.holdsIdleSessions !== true;
+    return this.client.options.holdsIdleSessions !== true;
   }
 
   #mayMeanOurSave(call: PendingCall): boolean {
-    return call.method === 'save' && !call.isByName && this.#isSession && !this.#client.survey.hasOwnSave;
+    return call.method === 'save' && !call.isByName && this.#isSession && !this.client.survey.hasOwnSave;
   }
 
   /** @returns false if there is no unsent call, or if it has to wait */
@@ -253,7 +263,7 @@ export class CallSession implements CallOwner {
 
   /** Takes the first unsent call one step further. @returns false if it has to wait */
   #advance(call: PendingCall): boolean {
-    const { links, survey, options } = this.#client;
+    const { links, survey, options } = this.client;
     const link = this.#link;
     const before = this.#calls.lastSent;
     // The keys of later calls depend on the token.
@@ -272,7 +282,7 @@ export class CallSession implements CallOwner {
     if (hasToken) this.#saved(call);
     else if (link === undefined) return this.#findServer(call);
     else if (link.record.mayBeFailing && this.#flee(call, link)) return true;
-    else if (!link.hasRoomFor(this)) return false;
+    else if (!link.hasRoomFor(this) || this.#waitsForProbation(call, link)) return false;
     else if (link.version < this.#minVersion(call, link)) {
       if (this.#calls.awaitsAnswer) return false;
       this.#leave('rejected', () => true, `version ${link.version}`, 'now');
@@ -284,6 +294,12 @@ export class CallSession implements CallOwner {
       return this.#seekMethod(call, link);
     else return this.#send(call, link);
     return true;
+  }
+
+  /** Calls on probation go one at a time, so that those behind the culprit survive it. Older servers do not say that a call is a stream. */
+  #waitsForProbation(call: PendingCall, link: ServerLink): boolean {
+    const isOnProbation = call.isOnProbation || this.#calls.lastSent?.isOnProbation === true;
+    return isOnProbation && link.version >= versionWith.checkpoints && this.#calls.awaitsAnswer;
   }
 
   #minVersion(call: PendingCall, { dialect }: ServerLink): number {
@@ -300,14 +316,14 @@ export class CallSession implements CallOwner {
       this.#attach(home);
       return true;
     }
-    const search = (this.#search ??= new ServerSearch(this.#client, this));
+    const search = (this.#search ??= new ServerSearch(this.client, this));
     search.start(method, order);
     return !search.isWaiting;
   }
 
   /** Moves to a server that has the call's method, and those of the open streams. If there is none, the present server refuses the call. */
   #seekMethod(call: PendingCall, link: ServerLink): boolean {
-    const { survey } = this.#client;
+    const { survey } = this.client;
     const methods = [call, ...this.#calls.sent].map(({ method }) => method);
     const refusing = this.#search?.refusing ?? [];
     const able = survey.linkWith(methods, refusing);
@@ -324,7 +340,7 @@ export class CallSession implements CallOwner {
   /** Leaves a home that keeps failing, unless somebody waits for a call there. @returns whether it has moved */
   #flee({ method }: PendingCall, link: ServerLink): boolean {
     if (this.#search !== undefined || method === sealMethod || !this.#releasesWhenIdle) return false;
-    const refuge = this.#calls.isInUse ? undefined : this.#client.choice.refugeFrom(link, method);
+    const refuge = this.#calls.isInUse ? undefined : this.client.choice.refugeFrom(link, method);
     if (refuge !== undefined) this.#moveTo(refuge);
     return refuge !== undefined;
   }
@@ -356,8 +372,9 @@ export class CallSession implements CallOwner {
         wantsWhole:
           isSeal ||
           (keys !== undefined && keys.calls <= tokenAlong.calls && this.#state.keepsWhole !== 'always'),
+        mayMove: this.#fullServers?.includes(link.element.elementId) !== true,
         keyOrder: keys?.order ?? link.dialect?.keyOrder,
-        nowMs: this.#client.options.host.nowMs(),
+        nowMs: this.client.options.host.nowMs(),
       });
     } catch (thrown) {
       if (!(thrown instanceof TransportError)) throw thrown;
@@ -386,7 +403,7 @@ export class CallSession implements CallOwner {
     }
     if (head.finished === true && !call.mustNotFinish) {
       call.isFinished = true;
-      this.#client.shelf.delete(call.order);
+      this.client.shelf.delete(call.order);
       call.journal = this.#state.journal = undefined;
     }
     if (head.type !== 'result' && head.type !== 'error') {
@@ -395,7 +412,7 @@ export class CallSession implements CallOwner {
     }
     const isFresh = cookie !== undefined && cookie === this.#state.whole;
     const isRead = head.effect !== true;
-    this.#freshAtMs = isFresh ? this.#client.options.host.nowMs() : undefined;
+    this.#freshAtMs = isFresh ? this.client.options.host.nowMs() : undefined;
     if (head.type === 'error') this.#onFailure(call, answer, isRead);
     else if (call.isSave) this.#saved(call);
     else this.end(call, { result: value, isRead });
@@ -435,7 +452,7 @@ export class CallSession implements CallOwner {
   }
 
   #onToken(token: SavedSession): void {
-    this.#keys = keysOfToken(token, this.#client.options.maxVersion);
+    this.#keys = keysOfToken(token, this.client.options.maxVersion);
     this.#history = this.#keys.history;
   }
 
@@ -444,7 +461,7 @@ export class CallSession implements CallOwner {
     this.#phase = 'attached';
     this.#link = this.#home = link;
     this.successor = undefined;
-    this.#number = (this.#isSession ? undefined : this.#calls.all[0]?.id) ?? this.#client.nextId();
+    this.#number = (this.#isSession ? undefined : this.#calls.all[0]?.id) ?? this.client.nextId();
     link.attach(this.#number, this);
   }
 
@@ -491,7 +508,8 @@ export class CallSession implements CallOwner {
     if (link === undefined) return;
     const wasPumping = this.#isPumping;
     const hasWorked = this.#search === undefined || (this.#phase === 'open' && reason !== 'rejected');
-    this.#search ??= new ServerSearch(this.#client, this);
+    if (reason !== 'rejected') this.#fullServers = undefined;
+    this.#search ??= new ServerSearch(this.client, this, this.#fullServers);
     this.#search.onLeft(link, reason, hasWorked);
     if (refusal !== undefined) this.#search.onRefusal(refusal, this.#state.from !== undefined);
     this.#isPumping = true;

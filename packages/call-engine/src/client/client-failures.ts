@@ -3,12 +3,13 @@ import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { maxKeptUploadBytes } from './upload-sender.ts';
 
-/** A call is given up when this many servers in a row have failed during it. */
+/** Without `maxDeliveryAttempts`, a call is given up when this many servers in a row have failed with it as their suspect. */
 export const maxLosses = 5;
 
 const messages = {
   [callFailures.withdrawn]: 'the call was aborted before it finished',
-  [callFailures.gaveUp]: `${maxLosses} servers in a row failed during this call. Check whether its input crashes or blocks them.`,
+  [callFailures.gaveUp]:
+    "the call is not sent again ('maxDeliveryAttempts'). Its servers may have failed through this call, another call or their hosts; check their logs.",
   [callFailures.closed]: 'the session was closed',
   [callFailures.uploadLost]: `the server failed after more than ${maxKeptUploadBytes} bytes of the upload, which is too much to resend. Upload again, or split the data.`,
 };

@@ -6,6 +6,8 @@ export interface CallClientOptions extends Pick<
 > {
   /** A server that has calls to answer and sends nothing for this time is replaced. */
   readonly silenceTimeoutMs: number;
+  /** For calls that have none of their own. */
+  readonly maxDeliveryAttempts?: number | undefined;
   /** The newest version of the format that it speaks, at least 2. Default: the newest there is. */
   readonly maxVersion?: number | undefined;
   /** A session stays at its server until it is closed. Default: an idle one is released. */

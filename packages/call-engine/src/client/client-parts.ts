@@ -1,6 +1,7 @@
 import type { CallClientOptions } from './client-options.ts';
 import type { JournalShelf } from './held-journal.ts';
 import type { KeyRenewal } from './key-renewal.ts';
+import type { LossWarnings } from './loss-warnings.ts';
 import type { MethodSurvey } from './method-survey.ts';
 import type { RetryBudget } from './retry-budget.ts';
 import type { ServerChoice } from './server-choice.ts';
@@ -35,6 +36,7 @@ export interface ClientParts {
   readonly renewal: KeyRenewal;
   readonly survey: MethodSurvey;
   readonly shelf: JournalShelf;
+  readonly lossWarnings: LossWarnings;
   readonly isClosed: boolean;
   /** For calls, and for sessions at a server. */
   nextId(): number;

@@ -1,5 +1,5 @@
-// Longer than most files, because it is one state machine: its invariants can only be checked in one place.
 import type { FailoverReason } from '@rserpool/core';
+import { serverName } from '@rserpool/wire';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { renewalOf, sealMethod, streamWindow } from '../call-messages.ts';
@@ -17,8 +17,11 @@ import type { EncodedValue } from '../values.ts';
 import type { CallObserver, CallOrder, CallOutcome, CallPosition, PageOrder } from './call-order.ts';
 import { clientFailure, maxLosses } from './client-failures.ts';
 import type { ClientFailureCode } from './client-failures.ts';
+import type { ClientParts } from './client-parts.ts';
 import { HeldJournal } from './held-journal.ts';
 import type { Dispatch, LinkedSession, ServerLink } from './server-link.ts';
+import { ServerLosses } from './server-losses.ts';
+import type { LossCounts } from './server-losses.ts';
 import { UploadSender } from './upload-sender.ts';
 
 /** What a call on its way costs beside its input. */
@@ -28,6 +31,7 @@ const noStatus: CallStatus = { holdsTimeout: false };
 
 /** What a call needs of its session. */
 export interface CallOwner extends LinkedSession {
+  readonly client: Pick<ClientParts, 'options' | 'lossWarnings'>;
   /** Ends one of its calls, unless that has ended. */
   end(call: PendingCall, outcome: CallOutcome): void;
   /** The call is a stream, which takes no room from calls. */
@@ -78,8 +82,12 @@ export class PendingCall {
   #attempts = 0;
   /** The first of those whose version has no steps; beyond `#attempts` if there was none. */
   #oldAttempt = Infinity;
-  /** Servers in a row that were lost while it was a suspect. */
-  #losses = 0;
+  /** Servers in a row that were lost while it was a suspect. Released programs depend on this count; `maxDeliveryAttempts` replaces it. */
+  #suspectedLosses = 0;
+  /** Undefined until a server is lost. */
+  #serverLosses: ServerLosses | undefined;
+  /** Up to this time, `#serverLosses` knows how long the call was carried. */
+  #carriedUntilMs = 0;
   /** Items, and checkpoints or segments of the journal, from the present server. */
   #itemsHere = 0;
   #checkpointsHere = 0;
@@ -134,6 +142,7 @@ export class PendingCall {
     this.#attempts = repeats.#attempts + Number(repeats.#phase === 'queued');
     if (order.countsEarlierTry === true) this.#attempts++;
     this.#oldAttempt = repeats.#oldAttempt;
+    this.#serverLosses = repeats.#serverLosses;
     this.#items = repeats.#items;
     this.#resume = repeats.#resume;
     this.#needsVersion3 = repeats.#needsVersion3;
@@ -186,7 +195,22 @@ export class PendingCall {
   }
 
   get losses(): number {
-    return this.#losses;
+    return this.#maxDeliveryAttempts === undefined ? this.#suspectedLosses : (this.lossCounts?.recent ?? 0);
+  }
+
+  /** Undefined until a server is lost. */
+  get lossCounts(): LossCounts | undefined {
+    this.#countCarriedTime();
+    return this.#serverLosses;
+  }
+
+  /** It has lost a server, and `maxDeliveryAttempts` applies. The next loss must be known to be its own, or else not count against it. */
+  get isOnProbation(): boolean {
+    return this.#maxDeliveryAttempts !== undefined && this.losses > 0;
+  }
+
+  get hasNoAttemptsLeft(): boolean {
+    return this.losses >= (this.#maxDeliveryAttempts ?? maxLosses);
   }
 
   get weightBytes(): number {
@@ -319,7 +343,7 @@ export class PendingCall {
   }
 
   /** queued → sent. @throws TransportError message-size */
-  send({ link, session, wantsWhole, keyOrder, nowMs }: Dispatch): void {
+  send({ link, session, wantsWhole, mayMove, keyOrder, nowMs }: Dispatch): void {
     const { input, meta, isDeadlineExplicit, upload, page } = this.order;
     const hasDeadline = this.#deadlineMs < Number.MAX_SAFE_INTEGER;
     // A call that an older server may have begun keeps the key that it had there.
@@ -349,6 +373,7 @@ export class PendingCall {
       page: page?.routing,
       interrupted: page?.isInterrupted,
       ownerKey: page?.ownerKey,
+      mayMove: (mayMove && this.#attempts > 0) || undefined,
     };
     const handover = handoverOf(link.version, head);
     link.sendCall(handover?.head ?? head, input, this, nowMs);
@@ -367,6 +392,7 @@ export class PendingCall {
 
   /** Its server's answers no longer count. */
   detach(phase: 'queued' | 'ended'): void {
+    this.#countCarriedTime();
     this.#link?.forgetCall(this.id);
     this.#link = this.#segmentsSent = this.#handoverFilter = undefined;
     this.#isJournalOpen = false;
@@ -392,7 +418,8 @@ export class PendingCall {
     if (opens === 'held') this.#segmentsSent = 0;
     if (encoded !== undefined) {
       if (!journal.add(encoded)) this.#link?.abort('misbehaved');
-      else if (++this.#checkpointsHere > 1) this.#losses = 0;
+      else if (++this.#checkpointsHere > 1) this.#suspectedLosses = 0;
+      this.#serverLosses?.onJournalEntry();
     }
     if ((encoded ?? opens) !== undefined) this.observer.onJournal?.(opens);
     this.#sendSegments();
@@ -421,7 +448,7 @@ export class PendingCall {
     this.#phase = 'streaming';
     if (head.type === 'item' && !this.#isCancelled) {
       this.#itemsHere++;
-      this.#losses = 0;
+      this.#suspectedLosses = 0;
       this.#paced = head.paced;
       (this.#items ??= new ItemChecksum(this.#algorithm)).add(encoded);
       this.observer.onItem?.(value);
@@ -430,9 +457,15 @@ export class PendingCall {
     if (!wasStreaming) this.session.exempt(this);
   }
 
-  /** Its server has failed, perhaps through this call. */
-  suspect(): void {
-    this.#losses++;
+  /** Its server has failed, perhaps through this call. @param isSuspect it is the oldest call of its session without progress there */
+  onServerFailed(link: ServerLink, isSuspect: boolean): void {
+    this.#countCarriedTime();
+    const losses = (this.#serverLosses ??= new ServerLosses());
+    this.#carriedUntilMs = link.heardAtMs;
+    if (isSuspect) this.#suspectedLosses++;
+    losses.onLoss(serverName(link.element.elementId, link.welcome?.hostName));
+    if (losses.deservesWarning(this.#maxDeliveryAttempts))
+      this.session.client.lossWarnings.warn(link, this.method || 'save', losses);
   }
 
   /** The last server that got it says that nothing has come of it there. */
@@ -444,7 +477,7 @@ export class PendingCall {
   onLost(reason: FailoverReason): void {
     this.observer.onLost?.(reason);
     if (this.#isCancelled && !this.#endsAtDeparture) this.fail(callFailures.withdrawn);
-    else if (this.#losses === maxLosses) this.fail(callFailures.gaveUp);
+    else if (this.hasNoAttemptsLeft) this.fail(callFailures.gaveUp);
     else if (this.#upload?.rewind() === false) this.fail(callFailures.uploadLost);
   }
 
@@ -453,6 +486,19 @@ export class PendingCall {
     const failure = typeof why === 'string' ? clientFailure(why, this.order.method) : why;
     const isUnknown = this.#attempts > 0 ? undefined : false;
     this.session.end(this, { failure, done: failure.done === 'yes' || isUnknown, isRead });
+  }
+
+  get #maxDeliveryAttempts(): number | undefined {
+    return this.order.maxDeliveryAttempts ?? this.session.client.options.maxDeliveryAttempts;
+  }
+
+  /** Only a stream, or a call with checkpoints, is meant to last. The time for which a server was silent does not count. */
+  #countCarriedTime(): void {
+    if (this.#serverLosses === undefined || this.#link === undefined) return;
+    if (this.#phase !== 'streaming' && !this.hasProgressed) return;
+    const { heardAtMs } = this.#link;
+    this.#serverLosses.onCarried(Math.max(0, heardAtMs - Math.max(this.sentAtMs, this.#carriedUntilMs)));
+    this.#carriedUntilMs = heardAtMs;
   }
 
   get #endsAtDeparture(): boolean {
@@ -492,9 +538,10 @@ export class PendingCall {
     this.#link?.send({ type: 'held', id: this.id, segments });
   }
 
-  #continueFor({ position, journal, hasLeft }: PageOrder): void {
+  #continueFor({ position, losses, journal, hasLeft }: PageOrder): void {
     const { attempts, items, checksum, resume, hasCheckpoint } = position;
     this.journal = journal && new HeldJournal(journal);
+    this.#serverLosses = losses && new ServerLosses(losses);
     this.#segmentsAtPage = journal?.length ?? 0;
     this.#isCancelled = hasLeft;
     this.#departure = hasLeft ? { items } : undefined;
@@ -509,7 +556,7 @@ export class PendingCall {
     this.#needsVersion3 = true;
     this.#checkpointsHere++;
     this.#paced &&= 'unchanged';
-    if (this.hasProgressed) this.#losses = 0;
+    if (this.hasProgressed) this.#suspectedLosses = 0;
   }
 
   #sendParts(): void {

@@ -1,4 +1,3 @@
-// Longer than most files, because it is one state machine: every reply, timer and way to end depends on its phase.
 import { PayloadProtocol, sessionDefaults } from '@rserpool/core';
 import type {
   Association,
@@ -43,6 +42,8 @@ export interface Dispatch {
   /** The number of its session there. */
   readonly session: number | undefined;
   readonly wantsWhole: boolean;
+  /** The server may send the call away if it is at `maxStreams`, provided that the call is failing over. */
+  readonly mayMove: boolean;
   /** What its session's token or that server asks for. */
   readonly keyOrder: KeyOrder | undefined;
   readonly nowMs: number;
@@ -181,6 +182,11 @@ export class ServerLink implements AssociationHandler {
   /** It is ready, but its server's certificate has expired since. */
   get hasExpired(): boolean {
     return this.isReady && this.#association.hasPeerExpired?.() === true;
+  }
+
+  /** When the server last showed that it runs. */
+  get heardAtMs(): number {
+    return this.#heardAtMs;
   }
 
   /** Of the format; 0 until the server has answered. */

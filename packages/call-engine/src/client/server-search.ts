@@ -88,7 +88,7 @@ const refusals = new Map<string, Refusal>([
 export class ServerSearch {
   readonly #client: ClientParts;
   readonly #session: Searcher;
-  #tried: number[] = [];
+  #tried: number[];
   #refusal: Refusal | undefined;
   #isFinal = false;
   #rounds = 0;
@@ -108,10 +108,12 @@ export class ServerSearch {
   #left: { readonly link: ServerLink; readonly reason: FailoverReason } | undefined;
   #startedAtMs: number | undefined;
 
-  constructor(client: ClientParts, session: Searcher) {
+  /** @param tried servers that the first round skips */
+  constructor(client: ClientParts, session: Searcher, tried: readonly number[] = []) {
     const { home: link } = session;
     this.#client = client;
     this.#session = session;
+    this.#tried = [...tried];
     client.retries.earn('search');
     if (link?.leftFor !== undefined) this.#left = { link, reason: link.leftFor };
   }

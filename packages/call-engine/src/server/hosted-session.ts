@@ -2,6 +2,7 @@ import { maxCookieBytes } from '@rserpool/core';
 import { BusyMap } from '@rserpool/core/internal';
 import { overloaded } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
+import { noStreamRoom } from '../call-messages.ts';
 import type { Answer, AnswerDetails, CallHead, Departure } from '../call-messages.ts';
 import { maxValueBytes } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
@@ -224,6 +225,21 @@ export class HostedSession implements HeldSession {
     else call.fail(overloaded(call.method));
   }
 
+  /** Whether a stream can go to another server. A session goes as a whole, and no call may run again that was not failing over anyway. */
+  canMove(stream: HostedCall): boolean {
+    const moving = this.#id === undefined ? [stream] : this.#begun;
+    return this.#link.dialect.canMove && moving.every(({ head }) => head.mayMove === true);
+  }
+
+  /** The server is at `maxStreams`. Only if {@link canMove}. */
+  moveStream(stream: HostedCall): void {
+    const { id } = stream.head;
+    if (this.#id !== undefined) return this.#sendAway(noStreamRoom);
+    this.#calls.delete(id);
+    stream.abandon(undefined, true);
+    this.#link.send({ type: 'away', id, reason: noStreamRoom, begun: [id] });
+  }
+
   /** @param cutsStreams they then continue at the next server */
   leave(cutsStreams = false, to?: number): void {
     this.#successor = to;
@@ -270,7 +286,7 @@ export class HostedSession implements HeldSession {
     this.#link.options.scheduler.add(call);
   }
 
-  #sendAway(reason: 'moved' | 'overloaded'): void {
+  #sendAway(reason: 'moved' | 'overloaded' | typeof noStreamRoom): void {
     const link = this.#link;
     const id = this.#id;
     const begun = this.#begun.map(({ head }) => head.id);

@@ -1,4 +1,3 @@
-// Longer than most files, because it is one state machine: its invariants can only be checked in one place.
 import type { Host } from '@rserpool/core';
 import { encodeUtf8, runInContext } from '@rserpool/core/internal';
 import type { ExecutionContext } from '@rserpool/core/internal';
@@ -220,9 +219,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
       this.fail(timedOutInQueue(this.method));
       return;
     }
-    this.#link.meterOf(this.method)?.onError(this.method, callFailures.overloaded);
-    this.#isShed = true;
-    this.#tally.count('refused');
+    this.#countAsShed();
     this.#session.shed(this);
   }
 
@@ -361,8 +358,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     if (this.#phase !== 'running') return !this.#isOver;
     const { scheduler } = this.#link.options;
     if (!scheduler.addStream()) {
-      const message = `${this.method}: the server has reached its limit of ${scheduler.limits.maxStreams} open streams. Raise 'maxStreams', or add servers.`;
-      this.fail({ code: callFailures.overloaded, message });
+      this.#rejectStream(scheduler.limits.maxStreams);
       return false;
     }
     if (this.head.firm !== true) this.#deadlineMs = Infinity;
@@ -412,6 +408,23 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     if (!this.#isShed) this.#link.meterOf(this.method)?.onError(this.method, failure.code);
     this.#tally.count(endingOf(failure));
     this.#end('error', value);
+  }
+
+  #countAsShed(): void {
+    this.#link.meterOf(this.method)?.onError(this.method, callFailures.overloaded);
+    this.#isShed = true;
+    this.#tally.count('refused');
+  }
+
+  /** Its handler has been called, so only a stream that is failing over anyway tries another server. */
+  #rejectStream(maxStreams: number): void {
+    if (this.#session.canMove(this)) {
+      this.#countAsShed();
+      this.#session.moveStream(this);
+      return;
+    }
+    const message = `${this.method}: the server has reached its limit of ${maxStreams} open streams. Raise 'maxStreams', or add servers.`;
+    this.fail({ code: callFailures.overloaded, message });
   }
 
   #run(): void {

@@ -1,7 +1,7 @@
 import { startHttpApi, watchedToken } from '@rserpool/gateway';
 import { gatewaySettings, parseListen, runGateway } from '../gateway-service.ts';
 import { defineCommand } from '../program/define-command.ts';
-import { duration, flag, parsed, text, texts, withDefault } from '../settings/setting.ts';
+import { duration, flag, integer, parsed, text, texts, withDefault } from '../settings/setting.ts';
 import { clientOptions } from '../settings/shared-settings.ts';
 
 const defaultListen = '127.0.0.1:8500';
@@ -33,6 +33,11 @@ export const gatewayCommand = defineCommand({
     timeout: withDefault(
       duration('<ms>', "how long to wait for a call's result or first item", { minMs: 1 }),
       10_000,
+    ),
+    maxDeliveryAttempts: integer(
+      '<count>',
+      'a call fails when this many servers are lost during it; keep it below the size of the pool (default: 5)',
+      { min: 1 },
     ),
     noMemoryBudget: flag('accept requests even when the heap is filling up; a flood can then crash it'),
     ...gatewaySettings,
@@ -74,6 +79,7 @@ export const gatewayCommand = defineCommand({
             hostNames: values.httpName,
             origins: values.allowOrigin,
             memoryBudget: !values.noMemoryBudget,
+            maxDeliveryAttempts: values.maxDeliveryAttempts,
             calling: { ...clientOptions(values, 'connects'), log: context.log, timeoutMs: values.timeout },
           }),
       });

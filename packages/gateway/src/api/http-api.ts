@@ -15,6 +15,8 @@ export type HttpApiOptions = ListenOptions &
   GuardOptions &
   CallerOptions & {
     readonly calling: ConnectOptions;
+    /** As in `connect`, for all calls. No caller can change it. */
+    readonly maxDeliveryAttempts?: number | undefined;
     /** `false` turns off the memory budget for HTTP requests. Default: true. */
     readonly memoryBudget?: boolean | undefined;
   };
@@ -37,7 +39,7 @@ export async function startHttpApi(
   // As in 0.2: whoever may call is trusted like a client of the library.
   const isSidecar = !callers.areKnown && publicPools.length === 0 && callToken === undefined;
   const isLikeLibrary = isSidecar && gatewayRulesOf(options.calling).callsLikeLibrary;
-  const calls = new HttpCalls(options.calling, memoryBudget);
+  const calls = new HttpCalls(options.calling, memoryBudget, options.maxDeliveryAttempts);
   const serve = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     response.setHeader('Content-Type', 'application/json');
     response.setHeader('Cache-Control', 'no-store');

@@ -28,6 +28,8 @@ export class CallError extends Error {
   declare readonly method?: string;
   /** True if the call has steps and is not finished, whatever the code. `unfinished(session)` can resume it. */
   declare readonly unfinished?: boolean;
+  /** How many servers behind a gateway failed while they had the call. */
+  declare readonly serversLost?: number;
 
   constructor(
     code: string,

@@ -1,4 +1,5 @@
 // The frames that a relay sends to the browser client. On the wire, each is a flat JSON object without its `type`.
+import type { LossCounts } from '@rserpool/call-engine';
 
 export type Frame = UpdateFrame | NewSessionFrame | PauseFrame | MissFrame | OverloadedFrame;
 
@@ -44,7 +45,7 @@ export interface OverloadedFrame {
 }
 
 /** The client applies an update atomically. So an item and its checkpoint, or a result and its token, share one. */
-export type Update = StateUpdate & StreamUpdate & StepsUpdate & CallEnd;
+export type Update = StateUpdate & StreamUpdate & StepsUpdate & LossUpdate & CallEnd;
 
 interface StateUpdate {
   readonly token?: string;
@@ -79,6 +80,11 @@ interface StepsUpdate {
   readonly delayed?: boolean;
   /** The journal is no longer needed. */
   readonly finished?: boolean;
+}
+
+interface LossUpdate {
+  /** The servers that were lost during the call, for its error and its next request. Sent when the counts change. */
+  readonly losses?: LossCounts;
 }
 
 /** Either member ends the call. */

@@ -1,4 +1,5 @@
-import { decodeText, textOfValue } from '@rserpool/call-engine';
+import { decodeText, textOfValue, withLosses } from '@rserpool/call-engine';
+import type { LossCounts } from '@rserpool/call-engine';
 import { answerOf } from './call-answer.ts';
 import type { CallOutput } from './call-answer.ts';
 import { CallError } from './call-error.ts';
@@ -76,6 +77,8 @@ export class PageCall implements CallOutput {
   #run: RemoteRun | undefined;
   /** Requests that may have reached a server. */
   #tries = 0;
+  /** Undefined until a relay has reported a lost server. */
+  #losses: LossCounts | undefined;
   /** The application reads the call as a stream, so aborting it means Stop. */
   #hasReader = false;
   /** Why the last request has failed, until a relay answers again. */
@@ -256,7 +259,13 @@ export class PageCall implements CallOutput {
     }
     const { url, link } = this.#target;
     const { leftMs, isExplicit } = this.#timeout;
-    const request = { ...record.request(this.#isStream), tries: this.#tries++, leftMs, firm: isExplicit };
+    const request = {
+      ...record.request(this.#isStream),
+      tries: this.#tries++,
+      leftMs,
+      firm: isExplicit,
+      losses: this.#losses,
+    };
     this.#run = new RemoteRun(link, `${url}/${encodeURIComponent(this.#method)}`, request, this.#run);
     return this.#run;
   }
@@ -274,6 +283,7 @@ export class PageCall implements CallOutput {
         return undefined;
       }
       const { update } = frame;
+      this.#losses = update.losses ?? this.#losses;
       if (!record.store(update, this.#isStream)) return undefined;
       this.#onStored(update);
       if (this.#isStream || update.stream === true) this.#passTurn();
@@ -379,7 +389,8 @@ export class PageCall implements CallOutput {
   #clientError(code: string, text: string, cause: unknown): CallError {
     const method = this.#method;
     const done = this.#doneOf(this.#tries > 0 ? undefined : false);
-    return new CallError(code, `${method}: ${text}`, { done, cause, method });
+    const message = withLosses(`${method}: ${text}`, this.#losses?.total ?? 0);
+    return new CallError(code, message, { done, cause, method });
   }
 
   #remoteError({ code, message, data, done }: WireError): CallError {
@@ -402,6 +413,11 @@ export class PageCall implements CallOutput {
     // After a conflict, another reader continues the call. The property is not enumerable, as in the Node client.
     if (cleanup === undefined && error.code !== 'state-conflict' && this.#record?.isUnfinished === true)
       Object.defineProperty(error, 'unfinished', { value: true });
+    Object.defineProperty(error, 'serversLost', {
+      value: this.#losses?.total ?? 0,
+      writable: true,
+      configurable: true,
+    });
     this.#end({ name: 'failed', error, cleanup });
     this.#rejectNext?.(error);
     return error;

@@ -1,5 +1,6 @@
 // What a page and a relay, which is a gateway or a `handler`, tell each other (docs/reference/formats/calls.md). The page holds all that a call needs,
 // so any relay can continue it. Values are texts of core's codec.
+import type { LossCounts } from '@rserpool/call-engine';
 
 export const requestType = 'application/vnd.rserpool.call+json';
 /** One frame (frames.ts) in each event. Most proxies do not buffer this type. */
@@ -45,6 +46,8 @@ export interface PageRequest {
   readonly replaces?: string | undefined;
   /** An earlier run of this call was lost, so a server may have logged the call as unfinished. */
   readonly interrupted?: boolean | undefined;
+  /** The last ones that a frame has brought. Browser clients before 0.8 send none. */
+  readonly losses?: LossCounts | undefined;
 }
 
 /**

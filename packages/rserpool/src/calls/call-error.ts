@@ -1,5 +1,5 @@
 import { inspect, types } from 'node:util';
-import { callFailures } from '@rserpool/call-engine';
+import { callFailures, withLosses } from '@rserpool/call-engine';
 import type { CallFailure } from '@rserpool/call-engine';
 import { warnOnce } from '@rserpool/pool/internal';
 
@@ -25,6 +25,7 @@ export const resumeAdvice =
 interface FailedCall {
   readonly target: { readonly pool: { readonly name: string } };
   readonly method: string;
+  readonly serversLost?: number | undefined;
 }
 
 /**
@@ -66,6 +67,11 @@ export class CallError extends Error {
   declare method?: string;
   /** True if the call has steps and is not finished, whatever the code. If it had a session or a `key`, repeating it resumes it. */
   declare unfinished?: boolean;
+  /**
+   * How many servers failed while they had the call; drains do not count. The call may have crashed them, or only shared them with the
+   * culprit. Undefined in an error that the application has constructed.
+   */
+  declare serversLost?: number;
   #done: Promise<boolean | undefined> | undefined;
 
   static {
@@ -149,7 +155,7 @@ export class CallError extends Error {
     const { code, message, data, isReply } = failure;
     const error = new CallError(
       code,
-      message,
+      isReply ? message : withLosses(message, call?.serversLost ?? 0),
       done === false ? { data } : { data, done: Promise.resolve(done) },
     );
     if (failure.chosen === true) chosenFailures.add(error);
@@ -162,6 +168,7 @@ export function errorOfCall(call: FailedCall, error: CallError, madeBy: Origin =
   hide(error, 'pool', call.target.pool.name);
   hide(error, 'method', call.method);
   hide(error, origin, madeBy);
+  setServersLost(error, call.serversLost ?? 0);
   return withCallInStack(error);
 }
 
@@ -175,6 +182,10 @@ export function retraced(thrown: unknown, running: (...args: never) => unknown):
   if ((madeBy !== 'client' && madeBy !== 'server') || !Object.isExtensible(thrown)) return thrown;
   Error.captureStackTrace(thrown as CallError, running);
   return withCallInStack(thrown as CallError);
+}
+
+export function setServersLost(error: CallError, count: number): void {
+  hide(error, 'serversLost', count);
 }
 
 export function markUnfinished(error: CallError): void {
@@ -195,13 +206,14 @@ export function isChosenFailure(error: CallError): boolean {
 
 function withCallInStack(error: CallError): CallError {
   // An application's `Error.prepareStackTrace` may give anything.
-  if (typeof error.stack === 'string')
-    error.stack += `\n    at method '${error.method}' of pool '${error.pool}'`;
+  if (typeof error.stack !== 'string') return error;
+  const losses = error.serversLost ? ` (servers lost: ${error.serversLost})` : '';
+  error.stack += `\n    at method '${error.method}' of pool '${error.pool}'${losses}`;
   return error;
 }
 
 /** Not enumerable, since programs send their errors to browsers as JSON. */
-function hide(target: object, name: PropertyKey, value: string | boolean): void {
+function hide(target: object, name: PropertyKey, value: string | number | boolean): void {
   Object.defineProperty(target, name, { value, writable: true, configurable: true });
 }
 

@@ -1,6 +1,14 @@
+import { withLosses } from '@rserpool/call-engine';
 import { redactCredentials } from '@rserpool/core';
 import type { Log } from '@rserpool/pool';
-import { CallError, isChosenFailure, messageOf, originOf, resumeAdvice } from '../calls/call-error.ts';
+import {
+  CallError,
+  isChosenFailure,
+  messageOf,
+  originOf,
+  resumeAdvice,
+  setServersLost,
+} from '../calls/call-error.ts';
 
 /** An error response of a gateway or a `handler`. */
 export class ApiError extends Error {
@@ -31,6 +39,7 @@ export class ApiError extends Error {
     return new ApiError(status, code, message, {
       data,
       mayBeDone: done !== false,
+      ...(Boolean(thrown.serversLost) && { serversLost: thrown.serversLost }),
       ...(codeHidesUnfinished && { unfinished: true }),
     });
   }
@@ -94,7 +103,10 @@ export function withoutAddresses(thrown: unknown): unknown {
   const namesServer = thrown.code === 'timeout' && /\bserver 0x[\da-f]+ on /.test(thrown.message);
   if (originOf(thrown) !== 'client' && !namesServer) return thrown;
   if (!['timeout', 'access-denied', 'no-registrar'].includes(thrown.code)) return thrown;
-  return new CallError(thrown.code, `${thrown.method}: no server has answered`, { done: thrown.done });
+  const { code, method, done, serversLost = 0 } = thrown;
+  const error = new CallError(code, withLosses(`${method}: no server has answered`, serversLost), { done });
+  setServersLost(error, serversLost);
+  return error;
 }
 
 /** For a code that the handler has chosen. */

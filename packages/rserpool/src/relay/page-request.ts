@@ -107,6 +107,7 @@ function knownMembers(
   const { id, tries, token, key, leftMs, firm, run, resendBytes, moved, replaces, interrupted, prefixes } =
     body;
   const routing = { roams: body.roams === true, resendBytes, moved, replaces, interrupted };
+  const { losses } = body;
   const leaves = body.leaves === true;
   const takeInput = readInput(body.input);
   return {
@@ -121,6 +122,7 @@ function knownMembers(
     ...routing,
     position,
     prefixes,
+    losses: losses && { total: losses.total, recent: losses.recent, carriedMs: losses.carriedMs },
     journal,
     takeInput,
   };
@@ -157,17 +159,24 @@ function isRequest(body: unknown): body is PageRequest {
     resendBytes,
     moved = false,
     interrupted = false,
+    losses,
   } = body as Fields;
   const { id, tries, input, token = '', key = '', position = '', leftMs, firm = false } = body as Fields;
   return (
     [id, run, replaces].every((name) => isText(name, 64)) &&
     isCount(tries) &&
+    (losses === undefined || areLossCounts(losses)) &&
     isText(position, maxPositionLength) &&
     isText(prefixes, maxPrefixesLength) &&
     [input, token, key, journal].every((text) => isText(text)) &&
     [leftMs, resendBytes].every((number) => typeof (number ?? 0) === 'number') &&
     [firm, moved, interrupted].every((flag) => typeof flag === 'boolean')
   );
+}
+
+function areLossCounts(losses: unknown): boolean {
+  const { total, recent, carriedMs } = losses as Fields;
+  return [total, recent, carriedMs].every(isCount);
 }
 
 function isPosition(position: unknown): position is PagePosition {

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import {
   callFailures,
   diverged,
@@ -17,6 +18,7 @@ import type {
   CallOrder,
   CallOutcome,
   CallSession,
+  LossCounts,
   PendingCall,
   SavedSession,
 } from '@rserpool/call-engine';
@@ -94,6 +96,7 @@ export class RelayedCall implements CallObserver, FrameSource {
   #segments: number | undefined;
   /** The checksums of the stream's prefixes that the page has. */
   #prefixes: string | undefined;
+  #losses: LossCounts | undefined;
   /** Items that the page's reader is known to be through with. */
   #itemsRead: number;
   #isStream = false;
@@ -122,6 +125,7 @@ export class RelayedCall implements CallObserver, FrameSource {
         : pool.client.session(from && { ...from, journal, keepsWhole: keepsWhole(this.#whole) });
     this.#position = { ...position, attempts, history };
     this.#prefixes = request.prefixes;
+    this.#losses = request.losses;
     this.#itemsRead = position.items;
     this.ended = this.#closed.promise;
     // Before the call: a browser that has had a head does not repeat the request by itself.
@@ -176,6 +180,10 @@ export class RelayedCall implements CallObserver, FrameSource {
     if (this.#session === undefined) this.#pending?.cancel();
     else this.#session.close();
     this.#closed.resolve();
+  }
+
+  onLost(): void {
+    this.#tellLosses();
   }
 
   onStream(): void {
@@ -317,6 +325,7 @@ export class RelayedCall implements CallObserver, FrameSource {
         routing: this.#pauses.routing,
         isInterrupted: interrupted,
         position: { ...this.#position, resume },
+        losses: this.#losses,
         journal,
         hasLeft: leaves === true && journal !== undefined,
         ownerKey: key === '' ? undefined : wireKeyOf(name, `owner/${digest(key)}`, mark),
@@ -372,7 +381,7 @@ export class RelayedCall implements CallObserver, FrameSource {
   }
 
   #fail(failure: CallFailure, done: boolean | undefined): void {
-    const call = { target: { pool: this.#pool }, method: this.#method };
+    const call = { target: { pool: this.#pool }, method: this.#method, serversLost: this.#losses?.total };
     const error = CallError.from(failure, done, call);
     const { code, message, data } = this.context.run(() =>
       shownOf(
@@ -395,7 +404,18 @@ export class RelayedCall implements CallObserver, FrameSource {
   }
 
   #add(more: Update): void {
+    this.#tellLosses();
     this.writer.add(this.#isPaced ? { ...more, bound: true } : more);
+  }
+
+  /** The page's next request continues the counts, so that `maxDeliveryAttempts` holds for the call and not only for this run. */
+  #tellLosses(): void {
+    const counts = this.#pending?.lossCounts;
+    if (counts === undefined) return;
+    const losses = { total: counts.total, recent: counts.recent, carriedMs: Math.floor(counts.carriedMs) };
+    if (isDeepStrictEqual(losses, this.#losses)) return;
+    this.#losses = losses;
+    this.writer.add({ losses });
   }
 
   /** The page stores a frame when its reader asks for the item in it. */

@@ -16,6 +16,8 @@ export interface CallOptions extends Omit<ReleasedCallOptions, 'timeoutMs' | 'pa
    * shares the step's deadline and cancellation. Default: none.
    */
   readonly parent?: Step | undefined;
+  /** How many servers this call may cost before it fails with 'gave-up'. Default: the `maxDeliveryAttempts` of `connect`. */
+  readonly maxDeliveryAttempts?: number | undefined;
 }
 
 /**

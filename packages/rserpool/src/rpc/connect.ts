@@ -15,7 +15,7 @@ import { remoteObject, saveSession as saveAnySession } from '../calls/client/rem
 import type { ClientHook } from '../calls/hooks.ts';
 import { checkedChain } from './client-hooks.ts';
 import type { CallOptions, Pool } from './client-types.ts';
-import { checkEntryOptions, withoutChecks } from './options.ts';
+import { attemptLimit, checkEntryOptions, withoutChecks } from './options.ts';
 import type { DroppedOption, WithoutDroppedOptions } from './options.ts';
 import { rpcRules } from './rules.ts';
 
@@ -31,9 +31,19 @@ export interface ConnectOptions extends Omit<ReleasedConnectOptions, DroppedOpti
    * include its hooks. Default: none.
    */
   readonly around?: ClientHook | readonly ClientHook[] | undefined;
+  /**
+   * A call fails with 'gave-up' when this many servers have crashed or gone silent while they had it, so that a call which kills its server
+   * cannot kill the pool. Keep it below the number of servers: 2 leaves one of three alive, but also fails the other calls that both servers
+   * had. Retries by hooks count too; drains and rejections do not. The count starts again when a step is recorded, and when a stream has run
+   * for a minute. Default: 5, by an older rule under which a stream or a session can cost more servers (docs/reference/limits.md).
+   */
+  readonly maxDeliveryAttempts?: number | undefined;
 }
 
-const connectChecks: Checks<ConnectOptions> = withoutChecks(releasedChecks);
+const connectChecks: Checks<ConnectOptions> = {
+  ...withoutChecks(releasedChecks),
+  maxDeliveryAttempts: attemptLimit,
+};
 
 /**
  * Creates a typed RPC client for a pool whose servers run `serve`. The type argument is the served class or object, as in

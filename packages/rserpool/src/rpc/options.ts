@@ -2,11 +2,11 @@
 import { decodeText } from '@rserpool/call-engine';
 import type { EncodedValue } from '@rserpool/call-engine';
 import { ErrorCode, RSerPoolError } from '@rserpool/pool';
-import { checkExactOptions, flag, plainObject, wrongArgument } from '@rserpool/pool/internal';
-import type { Checks, Given } from '@rserpool/pool/internal';
+import { check, checkExactOptions, flag, plainObject, wrongArgument } from '@rserpool/pool/internal';
+import type { Check, Checks, Given } from '@rserpool/pool/internal';
 import { messageOf } from '../calls/call-error.ts';
-import type { CallOptions } from '../calls/call-types.ts';
 import { callChecks } from '../calls/client/call-options.ts';
+import type { RequestOptions } from '../calls/client/call-request.ts';
 import type { SaveOptions } from '../calls/client/connect.ts';
 import { checkMeta } from '../calls/hooks.ts';
 import { isParentCall } from '../calls/parent-call.ts';
@@ -62,8 +62,14 @@ export function withoutChecks<All extends object, Name extends keyof All = never
   >;
 }
 
-const exactCallChecks: Checks<CallOptions> = {
+export const attemptLimit: Check = check(
+  'a whole number from 1 on, or Infinity',
+  (value) => value === Infinity || (Number.isInteger(value) && Number(value) >= 1),
+);
+
+const exactCallChecks: Checks<RequestOptions> = {
   ...callChecks,
+  maxDeliveryAttempts: attemptLimit,
   meta: (value, what) => checkMeta({ ...(plainObject(value, what) as object) }),
   parent(value, what) {
     if (!isParentCall(value)) throw wrongArgument(what, "the argument of a step's function", value);
@@ -76,7 +82,7 @@ const exactCallChecks: Checks<CallOptions> = {
 };
 
 /** @throws RSerPoolError invalid-argument */
-export function checkCallOptions(method: string, options: CallOptions | null | undefined): CallOptions {
+export function checkCallOptions(method: string, options: RequestOptions | null | undefined): RequestOptions {
   if (options === undefined || options === null) return {};
   if (options instanceof AbortSignal) throw invalid(`${method}: pass the AbortSignal as '{ signal }'`);
   if (typeof options === 'object') return checkExactOptions(method, options, exactCallChecks);

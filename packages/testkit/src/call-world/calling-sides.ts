@@ -1,6 +1,7 @@
 // The clients of both versions of the format, as a world drives them.
 import { encodeValue } from '@rserpool/call-engine';
 import type { CallClient, CallMeta, CallOutcome } from '@rserpool/call-engine';
+import type { FailoverReason } from '@rserpool/core';
 import type { UserProcess } from '@rserpool/world';
 import { Version1Caller } from './version-1-caller.ts';
 
@@ -8,7 +9,7 @@ export const timeouts = { silenceTimeoutMs: 1_500, connectTimeoutMs: 800 };
 
 interface Observer {
   onItem(value: unknown): void;
-  onLost(): void;
+  onLost(reason?: FailoverReason): void;
   onEnd(outcome: CallOutcome): void;
 }
 

@@ -1,5 +1,6 @@
 import { callFailures } from '@rserpool/call-engine';
 import type { CallOutcome } from '@rserpool/call-engine';
+import type { FailoverReason } from '@rserpool/core';
 import type { UserProcess } from '@rserpool/world';
 import type { CallLedger } from './call-ledger.ts';
 import type { CallingSide } from './calling-sides.ts';
@@ -12,6 +13,9 @@ export interface CountingCallerOptions {
   readonly hasState: boolean;
   /** Not all servers have the same key. */
   readonly hasStranger: boolean;
+  /** One server takes no streams. */
+  readonly hasFullServer: boolean;
+  readonly maxDeliveryAttempts: number | undefined;
 }
 
 interface MadeCall {
@@ -19,6 +23,8 @@ interface MadeCall {
   readonly token: string;
   isWithdrawn: boolean;
   wasLost?: true;
+  /** Servers that have failed while they had it. */
+  crashes: number;
 }
 
 /** A session whose calls count, and what its application knows of them. */
@@ -42,7 +48,12 @@ export class CountingCaller {
   /** @param ms how long it takes; it is all that the handler gets @param withdrawAfterMs Infinity: never */
   call(method: CallMethod, ms: number, withdrawAfterMs = Infinity): void {
     const { host } = this.#user;
-    const call: MadeCall = { method, token: `${this.#name}/${++this.#calls}`, isWithdrawn: false };
+    const call: MadeCall = {
+      method,
+      token: `${this.#name}/${++this.#calls}`,
+      isWithdrawn: false,
+      crashes: 0,
+    };
     let items = 0;
     const handler = {
       onItem: (item: unknown) => {
@@ -51,8 +62,11 @@ export class CountingCaller {
           this.#violation('streams-continue', `item ${String(item)} of ${call.token} instead of ${items}`);
         host.setTimer(ms, () => made.giveCredit(item));
       },
-      onLost: () => {
+      onLost: (reason?: FailoverReason) => {
         call.wasLost = true;
+        if (reason === 'lost' || reason === 'aborted' || reason === 'silent') call.crashes++;
+        if (call.crashes > (this.#options.maxDeliveryAttempts ?? Infinity) && method !== 'count')
+          this.#violation('deliveries-are-bounded', `${call.token} has lost ${call.crashes} servers`);
         this.#options.counts.failovers++;
       },
       onEnd: (end: CallOutcome) => {
@@ -97,17 +111,21 @@ export class CountingCaller {
     return { count, newer: isNewer ? newer : undefined } satisfies CounterView;
   }
 
-  #isNotDone({ method, token, wasLost }: MadeCall, end: Extract<CallOutcome, { failure: unknown }>): void {
-    const { counts, hasState, ledger } = this.#options;
+  #isNotDone(
+    { method, token, wasLost, crashes }: MadeCall,
+    end: Extract<CallOutcome, { failure: unknown }>,
+  ): void {
+    const { counts, hasState, ledger, hasFullServer, maxDeliveryAttempts = 0 } = this.#options;
     const { code, message } = end.failure;
     if (end.done === false && !hasState) ledger.told(token, false);
     if (end.done === undefined && wasLost !== true && end.failure.done !== 'perhaps')
       this.#violation('callers-know', `nobody knows whether ${token} was done`);
     if (end.done === undefined) counts.unknown++;
     if (code === callFailures.withdrawn) counts.withdrawn++;
-    else if (code === callFailures.gaveUp) counts.gaveUp++;
+    else if (code === callFailures.gaveUp && crashes >= maxDeliveryAttempts) counts.gaveUp++;
     else if (code === callFailures.perhapsDone && method === 'pay' && !hasState) counts.perhapsDone++;
     else if (code === callFailures.stateRefused && this.#options.hasStranger) counts.refused++;
+    else if (code === callFailures.overloaded && method === 'count' && hasFullServer) counts.failed++;
     else if (method === 'fail' && code === 'no') counts.failed++;
     else if (message === brokenServer.message) counts.thrown++;
     else this.#violation('calls-fail-for-a-reason', `${method} failed: ${code}, ${message}`);

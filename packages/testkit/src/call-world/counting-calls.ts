@@ -93,6 +93,8 @@ export interface CountingOptions {
   /** Of the format of calls. */
   readonly version: 1 | 2 | 3 | 4;
   readonly invitesComparison: boolean;
+  /** It is at `maxStreams`. */
+  readonly isFull: boolean;
   /** Whether its handlers throw at present, after they have changed the state. */
   readonly isBroken: () => boolean;
   /** Kills the server. */
@@ -113,7 +115,7 @@ export class CountingCalls implements ElementService, CallService {
     this.#context = context;
     this.#options = options;
     const { hasState, isNewer } = options;
-    this.#scheduler = new CallScheduler(context.host);
+    this.#scheduler = new CallScheduler(context.host, options.isFull ? { maxStreams: 0 } : {});
     if (hasState) this.newState = () => (isNewer ? new NewerCounter() : new Counter());
     this.once = new Set(hasState ? [] : ['pay']);
   }

@@ -7,7 +7,10 @@ import type { UserProcess } from '@rserpool/world';
 export function newCallClient(
   user: UserProcess,
   pool: string,
-  options: Pick<CallClientOptions, 'silenceTimeoutMs' | 'connectTimeoutMs' | 'onFailover'>,
+  options: Pick<
+    CallClientOptions,
+    'silenceTimeoutMs' | 'connectTimeoutMs' | 'maxDeliveryAttempts' | 'onFailover'
+  >,
 ): CallClient {
   return new CallClient({
     ...options,

@@ -34,7 +34,7 @@ const settlingMs = 120_000;
 /**
  * Servers die, hang, throw, leave, come back and are cut off, while sessions call them. What callers know as done must be what the state says.
  * In every eighth world, everything travels over our own SCTP, and packets get lost. In every fifth, calls have no state. One user speaks
- * version 1 of the format, and some servers speak version 1, 2 or 3. Each seed also tries one of the {@link ailments}.
+ * version 1 of the format, another has `maxDeliveryAttempts`, and some servers speak version 1, 2 or 3. Each seed also tries one of the {@link ailments}.
  * @throws WorldViolation when a promise is broken
  */
 export function runCallWorld(
@@ -61,6 +61,8 @@ class CallWorld {
   readonly #counts = noCallCounts();
   /** Has another key than the others, so that no session can move from them to it. */
   readonly #stranger: string | undefined;
+  /** Takes no streams. */
+  readonly #fullServer: string | undefined;
   #isDisturbed = true;
 
   constructor(seed: number, observer: CallWorldOptions['observer']) {
@@ -68,6 +70,7 @@ class CallWorld {
     this.#isOverSctp = overSctp;
     this.#invitesComparison = seed % 3 !== 2;
     this.#hasState = seed % 5 !== 0;
+    this.#fullServer = seed % 2 === 1 ? 'e3' : undefined;
     this.#world = new PoolWorld({
       seed,
       fidelity: overSctp ? 'rfc' : 'typed',
@@ -87,13 +90,16 @@ class CallWorld {
     clock.runFor(1_000);
     for (const name of users) {
       const user = this.#world.startUser(name, { registrars });
+      const maxDeliveryAttempts = name === 'u3' ? 2 : undefined;
       const options = {
+        maxDeliveryAttempts,
+        hasFullServer: this.#fullServer !== undefined,
         ledger: this.#ledger,
         counts: this.#counts,
         hasState: this.#hasState,
         hasStranger: this.#stranger !== undefined,
       };
-      const client = newCallClient(user, pool, timeouts);
+      const client = newCallClient(user, pool, { ...timeouts, maxDeliveryAttempts });
       for (let number = 1; number <= sessionsOfUser; number++) {
         const side =
           name === 'u1' ? version1Side(user, pool, this.#hasState) : currentSide(client, this.#hasState);
@@ -192,6 +198,7 @@ class CallWorld {
           version: this.#draw.oneOf(1, 2, 3, 4, 4),
           isNewer: this.#draw.chance(0.5),
           invitesComparison: this.#invitesComparison,
+          isFull: name === this.#fullServer,
           // Each server in turn, and then none.
           isBroken: () =>
             this.#isDisturbed && elements[Math.floor(this.#world.clock.nowMs / 4_000) % 8] === name,

@@ -21,11 +21,16 @@ export interface CallTarget {
   readonly gatewayKeyMark?: string;
 }
 
+/** The options of a call in any entry point. */
+export interface RequestOptions extends CallOptions {
+  readonly maxDeliveryAttempts?: number | undefined;
+}
+
 /** A call as the application has made it, copied at that moment. A hook may try it more than once. */
 export class CallRequest {
   readonly target: CallTarget;
   readonly method: string;
-  readonly options: CallOptions;
+  readonly options: RequestOptions;
   readonly input: EncodedValue;
   readonly upload: Upload | undefined;
   readonly parent: ParentCall | undefined;
@@ -42,7 +47,7 @@ export class CallRequest {
   deadlineMs = Infinity;
 
   /** @throws TransportError for an input that cannot travel */
-  constructor(target: CallTarget, method: string, input: unknown, options: CallOptions) {
+  constructor(target: CallTarget, method: string, input: unknown, options: RequestOptions) {
     this.target = target;
     this.method = method;
     this.options = options;
@@ -61,6 +66,11 @@ export class CallRequest {
       key && wireKeyOf(pool, key, options.key === undefined ? this.parent?.keyMark : target.gatewayKeyMark);
     this.keyOrder =
       this.parent && (this.parent.innerOrder?.(options.key !== undefined, this.input) ?? 'kept');
+  }
+
+  /** The servers that its tries have lost. Each try continues the count of the one before it. */
+  get serversLost(): number {
+    return (this.lastBegun ?? this.reader.call)?.serversLost ?? 0;
   }
 
   /** Until its own deadline or its parent's. */

@@ -1,7 +1,8 @@
-import { callFailures } from '@rserpool/call-engine';
+import { callFailures, withLosses } from '@rserpool/call-engine';
 import type { CallOutcome } from '@rserpool/call-engine';
 import { ErrorCode } from '@rserpool/pool';
 import { deferred, warnOnce } from '@rserpool/pool/internal';
+import { nextTurn } from '@rserpool/transport';
 import { CallError, errorOfCall, markUnfinished } from '../call-error.ts';
 import { ClientCall, checkMeta } from '../hooks.ts';
 import type { CallRequest } from './call-request.ts';
@@ -64,7 +65,7 @@ export class CallTries {
   errorOf(code: string, text: string, cause?: unknown): CallError {
     const { request } = this;
     const done = request.lastBegun?.outcome.then(doneOf);
-    const error = new CallError(code, `${request.method}: ${text}`, {
+    const error = new CallError(code, withLosses(`${request.method}: ${text}`, request.serversLost), {
       ...(done && { done }),
       ...(cause !== undefined && { cause }),
     });
@@ -76,6 +77,8 @@ export class CallTries {
     const { request } = this;
     const { session } = request.target;
     if (turn !== undefined) await turn;
+    // Such a retry can fail at once, and a hook that retries without a pause must not block the event loop.
+    if (request.lastBegun?.hasNoAttemptsLeft === true) await nextTurn();
     const earlier = request.lastBegun;
     const isOrdered = session !== undefined || request.reader.isIterated || earlier?.hasSteps === true;
     const outcome = earlier !== undefined && isOrdered ? await earlier.outcome : undefined;

@@ -23,6 +23,7 @@ import { addClient, removeClient } from '../../compatibility/hot-reload.ts';
 export interface CallingPoolOptions {
   readonly timeoutMs: number;
   readonly silenceTimeoutMs: number;
+  readonly maxDeliveryAttempts: number | undefined;
   readonly onFailover: ((event: FailoverCompleted) => void) | undefined;
   readonly user: Given<PoolUserOptions>;
   readonly sharedUser: PoolUser | undefined;
@@ -66,10 +67,8 @@ export class CallingPool implements ElementSelector {
   #closed: Promise<void> | undefined;
   readonly #unsubscribe: (() => void) | undefined;
 
-  constructor(
-    name: string,
-    { timeoutMs, silenceTimeoutMs, onFailover, user, sharedUser, rules, background }: CallingPoolOptions,
-  ) {
+  constructor(name: string, options: CallingPoolOptions) {
+    const { timeoutMs, silenceTimeoutMs, onFailover, user, sharedUser, rules, background } = options;
     const log = guardedLog(user.log ?? consoleLog);
     this.name = name;
     this.timeoutMs = timeoutMs;
@@ -90,6 +89,7 @@ export class CallingPool implements ElementSelector {
         return this.#attempts.connect(remote, handler);
       },
       silenceTimeoutMs,
+      maxDeliveryAttempts: options.maxDeliveryAttempts,
       maxVersion: rules.maxVersion,
       holdsIdleSessions: rules.holdsIdleSessions,
       needsState: !rules.allowsSessionsOfObjects,

@@ -18,6 +18,7 @@ import { backgroundContext } from '../background-context.ts';
 import { CallError } from '../call-error.ts';
 import type { CallRules } from '../call-rules.ts';
 import type { Methods } from '../call-types.ts';
+import type { RequestOptions } from './call-request.ts';
 import { CallingPool } from './calling-pool.ts';
 import { outsideHooks } from './hooked-calls.ts';
 import { lenientChain, strictChain } from './hook-chain.ts';
@@ -221,14 +222,19 @@ export function releasedClient(pool: string, given: ConnectOptions): object {
   return remoteObject({ pool: calling, session: undefined, around, openSession });
 }
 
-/**
- * @param sharedUser that of a gateway, which hands out each cookie as a token. Calls share its view of the pool, and leave it open.
- * @internal
- */
-export function clientOf(pool: string, given: ConnectOptions, sharedUser?: PoolUser): RemoteParts {
+/** What a gateway adds to the options of its client. */
+interface GatewayParts {
+  /** Calls share this user's view of the pool, and leave it open. Each cookie can then be handed out as a token. */
+  readonly user: PoolUser;
+  readonly maxDeliveryAttempts: number | undefined;
+}
+
+/** @internal */
+export function clientOf(pool: string, given: ConnectOptions, gateway?: GatewayParts): RemoteParts {
   poolName(pool, 'pool');
   const { around, strictHooks = false, ...options } = checkOptions('connect', given, connectChecks);
-  const calling = callingPoolOf(pool, options, callRulesOf(options), sharedUser);
+  const { user, maxDeliveryAttempts } = gateway ?? {};
+  const calling = callingPoolOf(pool, { ...options, maxDeliveryAttempts }, callRulesOf(options), user);
   const chainOf = strictHooks ? strictChain : lenientChain;
   return { pool: calling, session: undefined, around: around && chainOf(around) };
 }
@@ -236,14 +242,16 @@ export function clientOf(pool: string, given: ConnectOptions, sharedUser?: PoolU
 /** @internal */
 export function callingPoolOf(
   pool: string,
-  options: Omit<Given<ConnectOptions>, 'around' | 'strictHooks'>,
+  options: Omit<Given<ConnectOptions>, 'around' | 'strictHooks'> &
+    Pick<RequestOptions, 'maxDeliveryAttempts'>,
   rules: CallRules,
   sharedUser?: PoolUser,
 ): CallingPool {
-  const { timeoutMs = 10_000, silenceTimeoutMs = 5_000, onFailover, ...user } = options;
+  const { timeoutMs = 10_000, silenceTimeoutMs = 5_000, maxDeliveryAttempts, onFailover, ...user } = options;
   return new CallingPool(pool, {
     timeoutMs,
     silenceTimeoutMs,
+    maxDeliveryAttempts,
     onFailover: onFailover && ((event) => outsideHooks(() => onFailover(event))),
     user,
     sharedUser,

@@ -1,5 +1,5 @@
 import { addAbortListener } from 'node:events';
-import { callFailures } from '@rserpool/call-engine';
+import { callFailures, withLosses } from '@rserpool/call-engine';
 import type { CallAttempt, CallObserver, CallOutcome, PendingCall } from '@rserpool/call-engine';
 import { TransportError } from '@rserpool/core';
 import type { FailoverReason } from '@rserpool/core';
@@ -88,6 +88,14 @@ export class OutgoingCall implements CallObserver {
     return isReply === true && done === undefined && code !== callFailures.withdrawn;
   }
 
+  get serversLost(): number {
+    return this.#pending?.lossCounts?.total ?? 0;
+  }
+
+  get hasNoAttemptsLeft(): boolean {
+    return this.#pending?.hasNoAttemptsLeft === true;
+  }
+
   get hasSteps(): boolean {
     return this.isFinished || this.#pending?.journal !== undefined;
   }
@@ -123,6 +131,7 @@ export class OutgoingCall implements CallObserver {
       deadlineMs: this.#deadlineMs,
       isDeadlineExplicit: this.#isDeadlineExplicit,
       hasSignal: options.signal !== undefined && target.gatewayKeyMark === undefined,
+      maxDeliveryAttempts: options.maxDeliveryAttempts,
       upload: upload?.property,
       countsEarlierTry,
     };
@@ -342,8 +351,8 @@ export class OutgoingCall implements CallObserver {
     { mayCommit } = { mayCommit: code === ErrorCode.aborted },
   ): void {
     if (this.#isSettled) return;
-    const { method, reader, parent, target, lastBegun } = this.#request;
-    const message = `${method}: ${text}`;
+    const { method, reader, parent, target, lastBegun, serversLost } = this.#request;
+    const message = withLosses(`${method}: ${text}`, serversLost);
     // A retry that has not begun is done if the try before it completes.
     const done =
       this.#pending === undefined && lastBegun !== undefined
