@@ -4,7 +4,8 @@ import { connect } from 'rserpool/rpc';
 
 process.on('SIGTERM', () => process.exit()); // the first process of a container ignores signals that it does not handle
 
-const order = connect('orders').session();
+// A call that kills its server costs two of the three. Other calls that were at both of them fail with it.
+const order = connect('orders', { maxDeliveryAttempts: 2 }).session();
 for (;;) {
   try {
     console.log('apples:', await order.add({ apples: 1 }));
