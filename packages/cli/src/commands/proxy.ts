@@ -53,6 +53,11 @@ export const proxyCommand = defineCommand({
       `close connections this long after their server was drained; if given, also after it left the pool in any other way (default: ${followDefaults.drainMs / 1_000}s)`,
       { minMs: 0, usualMs: followDefaults.drainMs },
     ),
+    keepLost: duration(
+      '<seconds>',
+      'if no listed server works, use those that the registrars have lost within this time; see below (default: off)',
+      { minMs: 0, usualMs: 60_000 },
+    ),
     accessLog: text(
       '<file>',
       'append a line of JSON for each request, connection or flow; - for standard output. While the disk is slow or full, 8 MiB of lines wait; further lines are dropped, and the log counts them',
@@ -79,6 +84,10 @@ export const proxyCommand = defineCommand({
     'A failed connect goes to the next server. Only idempotent HTTP requests are ever sent twice. While',
     'no registrar answers, the last known servers are used. On SIGTERM, open connections get',
     '--leave-limit to end.',
+    '',
+    '--keep-lost never keeps a server that has deregistered, is drained or is sick. It is off by default,',
+    "because another service can take over a dead server's address. Turn it on if addresses are fixed, or",
+    'if clients verify the servers by TLS, but not where addresses are reused, as those of pods are.',
     '',
     'Without --body-timeout, a response may stall for 60s, or for a longer --timeout, and a server may',
     'pause for any time in a response without Content-Length. An upload may stall for --timeout, unless',
@@ -114,7 +123,11 @@ export const proxyCommand = defineCommand({
     const accessLog = path === '-' ? (line: string) => context.output.line(line) : file?.write;
     return runGateway(context, values, {
       title: `${mode.toUpperCase()} proxy for pool ${name}`,
-      following: { connectTimeoutMs: values.connectTimeout, drainMs: values.drain },
+      following: {
+        connectTimeoutMs: values.connectTimeout,
+        drainMs: values.drain,
+        keepLostMs: values.keepLost,
+      },
       balance: values.balance,
       async start(poolOf, common) {
         const pool = poolOf(name);

@@ -1,5 +1,6 @@
 import type { HandleResolutionResponse, PoolElementParameter } from '@rserpool/wire';
 import type { Host } from '../port/host.ts';
+import type { PoolUserSettings } from './pool-user-options.ts';
 
 /** The list of another registrar counts for this long, unless it sends a newer one. */
 const listLifeMs = 30_000;
@@ -10,6 +11,12 @@ const listLifeMs = 30_000;
  */
 const lostServiceLifeMs = 90_000;
 
+/** A registrar names a deregistered element for this long. After a longer time without an answer, a missing element may have deregistered. */
+const withdrawalsNamedMs = 30_000;
+
+/** A user that keeps lost elements asks this often even while it is subscribed, since only answers show that it has missed no withdrawal. */
+export const keptElementsReviewMs = 5_000;
+
 interface OtherList {
   /** Those that the home registrar lacked. */
   readonly elements: readonly PoolElementParameter[];
@@ -17,9 +24,12 @@ interface OtherList {
   readonly untilMs: number;
 }
 
-interface ConnectedElement {
+/** An element that is remembered while it has a connection, or is kept. */
+interface KnownElement {
   element: PoolElementParameter;
   connections: number;
+  /** The setting `keepLostMs` applies: the home registrar has listed it, and nothing suggests that it was withdrawn or replaced since. */
+  isKept: boolean;
   /** 'withdrawn': it has deregistered or is out of service, for all that is known. Only a registrar that lists it again changes that. */
   standing: 'listed' | 'lost' | 'withdrawn';
   /** When it last became 'lost'. */
@@ -29,22 +39,27 @@ interface ConnectedElement {
 /**
  * The elements of one pool that a user may try although its home registrar does not list them:
  *
- * - those that another registrar lists, and
- * - those to which the user has an open connection.
+ * - those that another registrar lists,
+ * - those to which the user has an open connection, and
+ * - those that the registrars have lost less than `keepLostMs` ago.
  *
  * An element that any registrar calls withdrawn is never among them. Older registrars and RSPLIB's do not say which elements are
- * withdrawn, so an open connection does not count once such a registrar has omitted its element.
+ * withdrawn, so an element does not count as lost once such a registrar has omitted it.
  */
 export class LastResorts {
   readonly #host: Host;
+  readonly #settings: PoolUserSettings;
   /** By the key of the registrar. */
   readonly #lists = new Map<string, OtherList>();
-  readonly #connected = new Map<number, ConnectedElement>();
+  readonly #known = new Map<number, KnownElement>();
   /** From the home registrar's newest complete answer; 'unknown' if that did not say. */
   #withdrawnAtHome: readonly number[] | 'unknown' = [];
+  /** When that answer came. */
+  #homeAnsweredAtMs = -Infinity;
 
-  constructor(host: Host) {
+  constructor(host: Host, settings: PoolUserSettings) {
     this.#host = host;
+    this.#settings = settings;
   }
 
   get mayHaveWithdrawals(): boolean {
@@ -56,9 +71,12 @@ export class LastResorts {
     if (isComplete) {
       this.#withdrawnAtHome = withdrawn ?? 'unknown';
       this.#markLost();
-      this.#markWithdrawn(withdrawn ?? this.#connected.keys());
+      this.#homeAnsweredAtMs = this.#host.nowMs();
+      this.#markWithdrawn(withdrawn ?? this.#known.keys());
     }
+    if (this.#settings.keepLostMs > 0) for (const element of elements) this.#remember(element).isKept = true;
     this.#markListed(elements);
+    this.#reviewKept();
   }
 
   /** @param listedAtHome these are left out, so that none outlasts its removal by the home registrar */
@@ -75,10 +93,10 @@ export class LastResorts {
       withdrawn: withdrawn ?? [],
       untilMs: this.#host.nowMs() + listLifeMs,
     });
-    if (withdrawn === undefined)
-      this.#markWithdrawn([...this.#connected.keys()].filter((id) => !atHome.has(id)));
+    if (withdrawn === undefined) this.#markWithdrawn([...this.#known.keys()].filter((id) => !atHome.has(id)));
     this.#markListed(elements);
     this.#markWithdrawn(this.#withdrawnAnywhere());
+    this.#reviewKept(elements);
   }
 
   /**
@@ -86,20 +104,21 @@ export class LastResorts {
    * @returns to be called once, when the connection has ended
    */
   noteConnection(element: PoolElementParameter, onLastEnded: () => void): () => void {
-    const { elementId } = element;
-    const connected: ConnectedElement = this.#connected.get(elementId) ?? {
-      element,
-      connections: 0,
-      standing: 'listed',
-      lostAtMs: 0,
-    };
-    connected.connections++;
-    this.#connected.set(elementId, connected);
+    const known = this.#remember(element);
+    known.connections++;
     return () => {
-      if (--connected.connections > 0) return;
-      this.#connected.delete(elementId);
+      if (--known.connections > 0) return;
+      if (!known.isKept) this.#known.delete(element.elementId);
       onLastEnded();
     };
+  }
+
+  /** Until when a lost element is a last resort even without a connection; undefined if it is none. */
+  keptUntilMs(elementId: number): number | undefined {
+    const known = this.#known.get(elementId);
+    if (known?.isKept !== true || known.standing !== 'lost') return undefined;
+    const untilMs = known.lostAtMs + this.#settings.keepLostMs;
+    return this.#host.nowMs() < untilMs ? untilMs : undefined;
   }
 
   /** Whether another registrar lists the element. */
@@ -113,10 +132,10 @@ export class LastResorts {
   beside(known: readonly PoolElementParameter[]): PoolElementParameter[] {
     const taken = new Set([...known.flatMap(namesOf), ...this.#withdrawnAnywhere()]);
     const listed = this.#currentLists().flatMap(({ elements }) => elements);
-    const connected = [...this.#connected.values()].flatMap((one) =>
-      this.#speaksFor(one) ? one.element : [],
+    const remembered = [...this.#known.values()].flatMap((one) =>
+      this.#speaksFor(one) || this.keptUntilMs(one.element.elementId) !== undefined ? one.element : [],
     );
-    return [...listed, ...connected].filter((element) => {
+    return [...listed, ...remembered].filter((element) => {
       const names = namesOf(element);
       if (names.some((name) => taken.has(name))) return false;
       for (const name of names) taken.add(name);
@@ -125,9 +144,49 @@ export class LastResorts {
   }
 
   /** Whether the open connections are reason enough to use the element. */
-  #speaksFor({ element, standing, lostAtMs }: ConnectedElement): boolean {
+  #speaksFor({ element, connections, standing, lostAtMs }: KnownElement): boolean {
+    if (connections === 0) return false;
     if (standing !== 'lost') return standing === 'listed';
     return hasControlChannel(element) || this.#host.nowMs() - lostAtMs < lostServiceLifeMs;
+  }
+
+  #remember(element: PoolElementParameter): KnownElement {
+    const known = this.#known.get(element.elementId) ?? {
+      element,
+      connections: 0,
+      isKept: false,
+      standing: 'listed',
+      lostAtMs: 0,
+    };
+    this.#known.set(element.elementId, known);
+    return known;
+  }
+
+  /**
+   * Stops keeping the elements that are withdrawn, replaced, lost for too long, or too many. A server whose `register` process was killed
+   * and restarted has two identifiers, and the lost one must not bring the server back when the new one is withdrawn.
+   * @param listedElsewhere what another registrar has just listed
+   */
+  #reviewKept(listedElsewhere: readonly PoolElementParameter[] = []): void {
+    const kept = [...this.#known.values()].filter(({ isKept }) => isKept);
+    const lost = kept.filter(({ standing }) => standing === 'lost');
+    const withdrawn = kept.filter(({ standing }) => standing === 'withdrawn');
+    for (const known of withdrawn) this.#stopKeeping(known);
+    if (lost.length === 0) return;
+    const others = kept.flatMap(({ element, standing }) => (standing === 'lost' ? [] : element));
+    const taken = new Set([...others, ...listedElsewhere].flatMap(namesOf));
+    let room = this.#settings.maxElementsPerPool;
+    for (const known of lost.toSorted((one, other) => other.lostAtMs - one.lostAtMs)) {
+      const isReplaced = namesOf(known.element).some((name) => taken.has(name));
+      const hasExpired = this.keptUntilMs(known.element.elementId) === undefined;
+      if (isReplaced || hasExpired || room === 0) this.#stopKeeping(known);
+      else room--;
+    }
+  }
+
+  #stopKeeping(known: KnownElement): void {
+    known.isKept = false;
+    if (known.connections === 0) this.#known.delete(known.element.elementId);
   }
 
   #withdrawnAnywhere(): number[] {
@@ -142,26 +201,29 @@ export class LastResorts {
 
   /** Those that the answer lists are marked as listed right afterwards. */
   #markLost(): void {
-    for (const connected of this.#connected.values()) {
-      if (connected.standing !== 'listed') continue;
-      connected.standing = 'lost';
-      connected.lostAtMs = this.#host.nowMs();
+    const nowMs = this.#host.nowMs();
+    const mayHaveMissedWithdrawals = nowMs - this.#homeAnsweredAtMs >= withdrawalsNamedMs;
+    for (const known of this.#known.values()) {
+      if (known.standing !== 'listed') continue;
+      known.standing = 'lost';
+      known.lostAtMs = nowMs;
+      if (mayHaveMissedWithdrawals) this.#stopKeeping(known);
     }
   }
 
   #markWithdrawn(elementIds: Iterable<number>): void {
     for (const elementId of elementIds) {
-      const connected = this.#connected.get(elementId);
-      if (connected !== undefined) connected.standing = 'withdrawn';
+      const known = this.#known.get(elementId);
+      if (known !== undefined) known.standing = 'withdrawn';
     }
   }
 
   #markListed(elements: readonly PoolElementParameter[]): void {
     for (const element of elements) {
-      const connected = this.#connected.get(element.elementId);
-      if (connected === undefined) continue;
-      connected.element = element;
-      connected.standing = 'listed';
+      const known = this.#known.get(element.elementId);
+      if (known === undefined) continue;
+      known.element = element;
+      known.standing = 'listed';
     }
   }
 }

@@ -44,7 +44,7 @@ const none: ReadonlySet<number> = new Set();
  * 1. the cache, while it is fresh;
  * 2. the home registrar's answer, or the stale cache if no answer comes in time;
  * 3. the home registrar's complete list;
- * 4. the last resorts: what the other registrars list, and the elements to which the user is still connected.
+ * 4. the last resorts: what the other registrars list, and lost elements that are still connected or kept.
  */
 export class PoolLookups {
   readonly #parts: Parts;

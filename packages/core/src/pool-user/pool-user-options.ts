@@ -41,6 +41,11 @@ export interface PoolUserEngineOptions extends RegistrarHuntOptions {
   readonly withLabels?: boolean;
   /** For selection among what was resolved. Default {@link standardPolicies}. */
   readonly policies?: PolicyRegistry;
+  /**
+   * How long an element that the registrars have lost remains a last resort without an open connection. It is for users that follow a
+   * whole pool, with `items: Infinity` and regular refreshes. Default: 0.
+   */
+  readonly keepLostMs?: number;
   /** Pools in the cache. For one more, the pool that was resolved longest ago is forgotten. */
   readonly maxCachedPools?: number;
   /** Elements of a pool in the cache; more in a response are ignored. */
@@ -59,6 +64,7 @@ export const poolUserDefaults = {
   unknownPolicyCacheMs: 0,
   staleFallbackMs: 1_000,
   subscribe: false,
+  keepLostMs: 0,
   maxCachedPools: 1_024,
   maxElementsPerPool: 1_024,
   maxOutstandingRequests: 1_024,

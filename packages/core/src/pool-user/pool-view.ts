@@ -11,7 +11,7 @@ import type { Host } from '../port/host.ts';
 import type { ElementFailure, OpenConnection } from '../session/element-failure.ts';
 import type { Ranking } from '../session/element-selector.ts';
 import { sessionDefaults } from '../session/session-options.ts';
-import { LastResorts, namesOf } from './last-resorts.ts';
+import { keptElementsReviewMs, LastResorts, namesOf } from './last-resorts.ts';
 import { Picker } from './picker.ts';
 import type { Candidate } from './picker.ts';
 import type { PoolUserSettings } from './pool-user-options.ts';
@@ -40,8 +40,10 @@ type MemberStanding = 'listed' | 'reported' | 'unconfirmed';
 export interface PoolMember {
   readonly element: PoolElementParameter;
   readonly standing: MemberStanding;
-  /** No registrar in reach lists it, and only an open connection speaks for it. */
+  /** No registrar in reach lists it, and only an open connection or `keepLostMs` speaks for it. */
   readonly isLost?: boolean;
+  /** Until then, by the host's clock, the lost element needs no open connection. */
+  readonly keptUntilMs?: number | undefined;
 }
 
 /** A time of unbroken contact with one registrar. Compared by identity. */
@@ -102,7 +104,7 @@ export class PoolView {
     this.#host = host;
     this.#settings = settings;
     this.#picker = new Picker(host, settings.policies, settings.maxFailureReports);
-    this.#lastResorts = new LastResorts(host);
+    this.#lastResorts = new LastResorts(host, settings);
   }
 
   /** Without the last resorts. */
@@ -159,6 +161,8 @@ export class PoolView {
     this.#contact = contact;
     this.#answeredAtMs = nowMs;
     this.#reviewAtMs = unconfirmed.length > 0 ? youngUntilMs : Infinity;
+    if (this.#settings.keepLostMs > 0)
+      this.#reviewAtMs = Math.min(this.#reviewAtMs, nowMs + keptElementsReviewMs);
     for (const { registrationLifeMs } of elements)
       this.#reviewAtMs = Math.min(this.#reviewAtMs, nowMs + registrationLifeMs);
     this.#setMembers(
@@ -240,19 +244,25 @@ export class PoolView {
 
   /**
    * The last resorts on offer; none if a listed element works.
-   * @param failing elements that do not work for the caller. An open connection does not speak for those.
+   * @param failing elements that do not work for the caller. An open connection does not speak for those. Kept ones stay, so that
+   * the caller remembers their failures.
    */
   lastResorts(failing: ReadonlySet<number>): readonly PoolMember[] {
     if (this.#offered.length === 0 || this.hasWorkingElement(failing)) return [];
-    return this.#offered.filter(({ key }) => !failing.has(key) || this.#lastResorts.isListed(key));
+    return this.#offered.filter(
+      ({ key }) =>
+        !failing.has(key) ||
+        this.#lastResorts.isListed(key) ||
+        this.#lastResorts.keptUntilMs(key) !== undefined,
+    );
   }
 
   membersWithLastResorts(failing: ReadonlySet<number>): readonly PoolMember[] {
-    const lastResorts = this.lastResorts(failing).map(({ element, standing }) => ({
-      element,
-      standing,
-      isLost: !this.#lastResorts.isListed(element.elementId),
-    }));
+    const lastResorts = this.lastResorts(failing).map(({ element, standing }) => {
+      const isLost = !this.#lastResorts.isListed(element.elementId);
+      const keptUntilMs = isLost ? this.#lastResorts.keptUntilMs(element.elementId) : undefined;
+      return { element, standing, isLost, ...(keptUntilMs !== undefined && { keptUntilMs }) };
+    });
     return [...this.#members, ...lastResorts];
   }
 

@@ -207,3 +207,143 @@ describe('an element with an open connection', () => {
     expect(select()).toBe('unknown-pool');
   });
 });
+
+describe('with keepLostMs, an element without a connection', () => {
+  function keeping(keepLostMs = 600_000, options: Partial<PoolUserEngineOptions> = {}) {
+    const setting = threeRegistrars({ items: Infinity, keepLostMs, ...options });
+    /** Refreshes twice a second, as the gateway does. @returns the members at the end */
+    const follow = (forMs = 0): number[] => {
+      for (let pastMs = 0; pastMs < forMs; pastMs += 500) {
+        setting.members();
+        setting.world.clock.runFor(400);
+      }
+      return setting.members().toSorted((one, other) => one - other);
+    };
+    return { ...setting, follow };
+  }
+
+  it.each([5_000, 90_000, 600_000])('is a last resort for %i ms after its loss', (keepLostMs) => {
+    const { follow, setAll } = keeping(keepLostMs);
+    follow(100_000);
+    setAll(lists([]));
+    expect([follow(), follow(keepLostMs - 1_000), follow(1_500)]).toEqual([[1, 2], [1, 2], []]);
+  });
+
+  it('is none with 0, which is the default', () => {
+    const { follow, setAll } = keeping(0);
+    setAll(lists([]));
+    expect(follow()).toEqual([]);
+  });
+
+  it('is used only while no listed element works, and stays when it fails', () => {
+    const { members, setAll } = keeping();
+    setAll(lists([2]));
+    expect([members(), members([2]), members([1, 2]), members()]).toEqual([[2], [2, 1], [2, 1], [2]]);
+  });
+
+  it('leaves an open connection its 90 s, and outlasts one that ends', () => {
+    const { user, follow, setAll } = keeping(5_000);
+    user.engine.noteConnection(testPool, 1);
+    const onEnded = user.engine.noteConnection(testPool, 2);
+    setAll(lists([]));
+    follow();
+    onEnded?.();
+    expect([follow(), follow(85_000), follow(5_000)]).toEqual([[1, 2], [1], []]);
+  });
+
+  it('is not kept if it was withdrawn first and lost afterwards', () => {
+    const { follow, setAll } = keeping();
+    setAll(lists([2], [1]));
+    follow();
+    setAll(lists([]));
+    expect(follow(60_000)).toEqual([2]);
+  });
+
+  it.each([
+    ['is listed again', [1]],
+    ['returns unseen', []],
+  ])('is not kept if it is lost, %s and is withdrawn', (_name, between) => {
+    const { follow, setAll } = keeping();
+    for (const answer of [lists([]), lists(between), lists([], [1]), lists([])]) {
+      setAll(answer);
+      follow(2_000);
+    }
+    expect(follow(60_000)).toEqual([2]);
+  });
+
+  it('is kept anew after each return', () => {
+    const { follow, setAll } = keeping(10_000);
+    for (const answer of [lists([], [1]), lists([1, 2]), lists([]), lists([1]), lists([])]) {
+      setAll(answer);
+      follow(4_000);
+    }
+    expect([follow(), follow(7_000)]).toEqual([[1], []]);
+  });
+
+  it.each([
+    ['only another registrar knows of its withdrawal', lists([], [1]), [2]],
+    ['another registrar cannot say why it is missing', lists([], null), []],
+  ])('is not kept if %s', (_name, answer, expected) => {
+    const { other, follow, setAll } = keeping();
+    setAll(lists([]));
+    other.answer = answer;
+    follow(2_000);
+    setAll(lists([]));
+    expect(follow(60_000)).toEqual(expected);
+  });
+
+  it('is not kept if the home registrar cannot say why it is missing', () => {
+    const { home, follow, setAll } = keeping();
+    setAll(lists([]));
+    home.answer = lists([], null);
+    expect(follow()).toEqual([]);
+  });
+
+  it('does not bring back an address whose new element was withdrawn', () => {
+    const { follow, setAll } = keeping();
+    const successor = element(3, { userTransport: element(1).userTransport });
+    for (const answer of [lists([]), () => [response([successor], { withdrawn: [] })], lists([], [3])]) {
+      setAll(answer);
+      follow(2_000);
+    }
+    expect(follow()).toEqual([2]);
+  });
+
+  it('is not kept if it vanished while the user heard nothing for longer than registrars name withdrawals', () => {
+    const { world, follow, setAll } = keeping();
+    setAll(lists([2]));
+    follow();
+    world.clock.runFor(31_000);
+    setAll(lists([]));
+    expect(follow()).toEqual([1]);
+  });
+
+  it('is kept after a subscription has been quiet for long', () => {
+    const { home, follow, setAll } = keeping(600_000, { subscribe: true });
+    home.answer = () => [response([element(1), element(2)], { subscribed: true, withdrawn: [] })];
+    follow(60_000);
+    setAll(lists([]));
+    home.send(response([], { causes: [cause(CauseCode.unknownPoolHandle)], withdrawn: [] }));
+    expect(follow(1_000)).toEqual([1, 2]);
+  });
+
+  it('is kept beyond the 90 s of a young registrar that has never listed it', () => {
+    const { home, user, follow, setAll } = keeping();
+    setAll(lists([]));
+    home.kill('process');
+    expect(follow(120_000)).toEqual([1, 2]);
+    expect(user.engine.state.home).not.toEqual(home.transport);
+  });
+
+  it('gives way to elements that were lost later, so that churn needs no more memory', () => {
+    const { follow, setAll } = keeping(Infinity, { maxElementsPerPool: 3 });
+    for (let elementId = 3; elementId <= 50; elementId++) {
+      setAll(lists([elementId]));
+      follow();
+    }
+    setAll(lists([]));
+    expect(follow()).toEqual([48, 49, 50]);
+    setAll(lists([], [48, 49, 50]));
+    expect(follow()).toEqual([]);
+  });
+});

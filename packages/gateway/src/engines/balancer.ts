@@ -71,6 +71,8 @@ export class Balancer {
   readonly #picker: Picker<string, ServerCandidate>;
   readonly #usages = new Map<string, Usage>();
   #unconfirmed: readonly Server[] = [];
+  /** By address: until when a lost server may be used without an open connection. */
+  #keptUntilMs: ReadonlyMap<string, number> = new Map();
   #silent: SilentServers | undefined;
   #turns = 0;
 
@@ -170,6 +172,27 @@ export class Balancer {
         ? leastConnected(servers, ({ address }) => this.#usages.get(address) ?? unused)
         : (stickyServer(this.#reachable(exclude), stickyKey) ?? stickyServer(servers, stickyKey));
     return chosen ?? this.#picker.pick(exclude)?.server;
+  }
+
+  /** Says which of the unconfirmed servers are lost ones that `keepLostMs` keeps, and until when. */
+  keep(untilMs: ReadonlyMap<string, number>): void {
+    this.#keptUntilMs = untilMs;
+  }
+
+  /** The addresses of the kept servers. */
+  get kept(): string[] {
+    return [...this.#keptUntilMs.keys()];
+  }
+
+  /**
+   * Whether no client may try this kept server. A silent one is probably dead, and would cost each client a timeout. The time is checked
+   * here too, because the members do not change while no registrar answers.
+   */
+  isBarred(address: string): boolean {
+    const untilMs = this.#keptUntilMs.get(address);
+    if (untilMs === undefined) return false;
+    const isConnected = (this.#usages.get(address)?.connections.size ?? 0) > 0;
+    return this.#silent?.has(address) === true || (this.#host.nowMs() >= untilMs && !isConnected);
   }
 
   has(address: string): boolean {

@@ -41,6 +41,10 @@ export class SilentServers {
     this.#retestLater(server);
   }
 
+  has(address: string): boolean {
+    return this.#silent.has(address);
+  }
+
   delete(address: string): void {
     for (const timers of [this.#silent, this.#surveyed]) {
       timers.get(address)?.cancel();

@@ -3,7 +3,7 @@ import { PolicyRegistry, policyDefinitions } from '@rserpool/core';
 import type { PolicyDefinition, PoolMember } from '@rserpool/core';
 import { ErrorCode, NodeHost, PoolUser, RSerPoolError, silent } from '@rserpool/pool';
 import type { Log, PoolUserEvent, PoolUserOptions } from '@rserpool/pool';
-import { guardedLog, policiesCheck } from '@rserpool/pool/internal';
+import { guardedLog, milliseconds, policiesCheck } from '@rserpool/pool/internal';
 import { AsyncContext, onAbort } from '@rserpool/transport';
 import type { Labels } from '@rserpool/wire';
 import { gatewayRulesOf } from '../compatibility.ts';
@@ -21,6 +21,12 @@ export interface FollowOptions extends Omit<PoolUserOptions, 'subscribe' | 'item
    * operator has drained are closed, after 30,000; with `compatibility: '0.2'`, all are.
    */
   readonly drainMs?: number | undefined;
+  /**
+   * A server that the registrars have lost remains a last resort for this long, even without an open connection. One that has
+   * deregistered, is drained or is sick does not. Default: 0, because another service can take over a dead server's address. Set it
+   * only if addresses are fixed, or if TLS verifies the servers.
+   */
+  readonly keepLostMs?: number | undefined;
 }
 
 export const followDefaults = { connectTimeoutMs: 2_000, drainMs: defaultDrainMs };
@@ -67,6 +73,7 @@ export class FollowedPool {
   readonly ready: Promise<void>;
   connectFailures = 0;
   readonly #connectTimeoutMs: number;
+  readonly #keepLostMs: number;
   readonly #preferred: Labels;
   readonly #asksForUnknownPolicy: boolean;
   /** A request can cause a refresh, and the polling that follows must not keep that request's async context. */
@@ -76,21 +83,35 @@ export class FollowedPool {
   #problem: RSerPoolError | undefined;
   #isKnown = false;
   #hasRegistrar = false;
+  /** The log has said that the pool is empty, and it has been empty since. */
+  #hasWarnedOfEmptyPool = false;
   #isClosed = false;
   readonly #unsubscribe: (() => void) | undefined;
   #next: NodeJS.Timeout | undefined;
 
   /** @throws RSerPoolError invalid-argument */
   constructor(name: string, options: FollowOptions = {}, balance?: Balance) {
-    const { connectTimeoutMs = followDefaults.connectTimeoutMs, drainMs, ...userOptions } = options;
+    const {
+      connectTimeoutMs = followDefaults.connectTimeoutMs,
+      drainMs,
+      keepLostMs = 0,
+      ...userOptions
+    } = options;
     for (const [option, ms = 0] of Object.entries({ connectTimeoutMs, drainMs })) {
       if (!(ms >= 0 && ms <= maxTimerMs)) throw invalid(`${option}: expected 0 to ${maxTimerMs}, got ${ms}`);
     }
+    milliseconds(keepLostMs, 'keepLostMs');
     this.name = name;
+    this.#keepLostMs = keepLostMs;
     this.#preferred = options.preferLabels ?? {};
     this.log = guardedLog(options.log ?? silent);
     this.#connectTimeoutMs = connectTimeoutMs;
-    this.user = new PoolUser({ ...userOptions, subscribe: true, items: Infinity });
+    this.user = new PoolUser({
+      ...userOptions,
+      subscribe: true,
+      items: Infinity,
+      lostMemberLifeMs: keepLostMs,
+    });
     const rules = gatewayRulesOf(options);
     this.#asksForUnknownPolicy = rules.asksForUnknownPolicy;
     const custom = policiesCheck(options.policies ?? [], 'policies') as PolicyDefinition[];
@@ -189,6 +210,7 @@ export class FollowedPool {
       if (performance.now() >= endMs) break;
     }
     this.#context.run(() => this.balancer.clientFailed(timedOut));
+    this.#warnIfEmpty();
     if (reason === undefined) throw this.obstacle;
     throw new RSerPoolError(ErrorCode.noElement, `pool '${this.name}': no server can be reached: ${reason}`);
   }
@@ -242,12 +264,19 @@ export class FollowedPool {
 
   #select({ avoid, stickyKey, first }: Wishes, tried: ReadonlySet<string>): Server | undefined {
     const own = tried.size === 0 ? first?.() : undefined;
-    if (own !== undefined) return own;
-    const other =
-      avoid === undefined || avoid.size === 0
+    if (own !== undefined && !this.balancer.isBarred(own.address)) return own;
+    const { kept } = this.balancer;
+    const barred = kept.filter((address) => this.balancer.isBarred(address));
+    const exclude = barred.length === 0 ? tried : new Set([...tried, ...barred]);
+    const selectWithout = (addresses: readonly string[]): Server | undefined =>
+      addresses.length === 0
         ? undefined
-        : this.balancer.select(new Set([...avoid, ...tried]), stickyKey);
-    return other ?? this.balancer.select(tried, stickyKey);
+        : this.balancer.select(new Set([...addresses, ...exclude]), stickyKey);
+    const avoided = [...(avoid ?? [])];
+    // Kept servers rank above a listed one that has failed lately. Dead ones must not use up the client's time before it gets there.
+    const hasKeptFailed = kept.some((address) => tried.has(address) || avoid?.has(address) === true);
+    const listed = hasKeptFailed ? selectWithout([...avoided, ...kept]) : undefined;
+    return listed ?? selectWithout(avoided) ?? this.balancer.select(exclude, stickyKey);
   }
 
   /** Once all known servers have failed, a refresh asks the other registrars. */
@@ -288,6 +317,8 @@ export class FollowedPool {
         (id) => states.get(id) === 'drained',
         this.user.hasWholeList(this.name),
       );
+      this.balancer.keep(keptUntilMsOf(members));
+      if (members.length > 0) this.#hasWarnedOfEmptyPool = false;
       this.#warnOfLost(members);
       this.#members = members;
       for (const listener of this.#refreshListeners) listener();
@@ -306,11 +337,24 @@ export class FollowedPool {
         this.#preferred,
       );
     const known = new Set(lostIn(this.#members).map(({ address }) => address));
-    const text =
-      "No other server works, and a connection to this one is still open, so it is used for up to 90 s. Check its 'register' process.";
+    const use =
+      this.#keepLostMs === 0
+        ? 'a connection to this one is still open, so it is used for up to 90 s'
+        : `this one is kept for ${this.#keepLostMs / 1_000} s after its loss, or for up to 90 s while a connection to it is open`;
+    const text = `No other server works, and ${use}. Check its 'register' process.`;
     for (const { address } of lostIn(members))
       if (!known.has(address))
         this.log('warn', 'using a lost server', { text, pool: this.name, server: address });
+  }
+
+  /** The advice is for operators, so it is not part of the error, which the HTTP proxy sends to its clients. */
+  #warnIfEmpty(): void {
+    const isEmpty = this.#members.length === 0 && this.obstacle.code === ErrorCode.noElement;
+    if (!isEmpty || this.#keepLostMs > 0 || this.#hasWarnedOfEmptyPool) return;
+    this.#hasWarnedOfEmptyPool = true;
+    const text =
+      "If the registrars lose servers that still work, the proxy's --keep-lost or an agent's keepLostMs goes on using them. Set it only if addresses are fixed, or if TLS verifies the servers.";
+    this.log('warn', 'pool has no server', { text, pool: this.name });
   }
 
   async #ask(): Promise<readonly PoolMember[] | undefined> {
@@ -329,6 +373,17 @@ export class FollowedPool {
       return undefined;
     }
   }
+}
+
+/** By address. The pool user's clock is the balancer's too. */
+function keptUntilMsOf(members: readonly PoolMember[]): Map<string, number> {
+  return new Map(
+    members.flatMap(({ element, keptUntilMs }) =>
+      keptUntilMs === undefined
+        ? []
+        : serversOf([element], {}).map(({ address }) => [address, keptUntilMs] as const),
+    ),
+  );
 }
 
 /** Both the server and the socket's user must see that the connection did not end by itself. */

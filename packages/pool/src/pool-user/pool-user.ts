@@ -80,6 +80,8 @@ export interface PoolUserOptions
   readonly policies?: readonly PolicyDefinition[] | undefined;
   /** Stands in for `staleCacheMs`, but never at the cost of a pool's policy. @internal */
   readonly defaultStaleCacheMs?: number | undefined;
+  /** The gateway's `keepLostMs`. It has another name here, so that sessions and calls reject that option. @internal */
+  readonly lostMemberLifeMs?: number | undefined;
 }
 
 /** Options of {@link PoolUser.resolve}. */
@@ -94,6 +96,7 @@ export const poolUserChecks: Checks<PoolUserOptions> = {
   ...clientChecks,
   staleCacheMs: milliseconds,
   defaultStaleCacheMs: milliseconds,
+  lostMemberLifeMs: milliseconds,
   items: number(1),
   subscribe: flag,
   requireLabels: checkLabels,
@@ -203,9 +206,10 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
     const [resolution, { engine, attempts }] = await this.#ask('refresh', pool, options, failing);
     if (!resolution.ok && resolution.reason !== 'unknown-pool' && resolution.reason !== 'no-element')
       throw resolutionError(pool, resolution, attempts.text, this.#selector);
-    return engine.members(poolHandle(pool), failing).map(({ element, standing, isLost = false }) => ({
+    return engine.members(poolHandle(pool), failing).map(({ element, isLost = false, ...member }) => ({
       element: withPolicy(element, fromWirePolicy),
-      standing,
+      standing: member.standing,
+      keptUntilMs: member.keptUntilMs,
       isLost,
     }));
   }
@@ -469,10 +473,11 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
       connectOtherRegistrar: connect, // errors are explained by what the home registrar has said
       lookUp: attempts.lookUp,
     });
-    const { staleCacheMs, defaultStaleCacheMs = 0 } = this.#options;
+    const { staleCacheMs, defaultStaleCacheMs = 0, lostMemberLifeMs = 0 } = this.#options;
     const options = {
       registrars,
       requestTimeoutMs,
+      keepLostMs: lostMemberLifeMs,
       staleCacheMs: staleCacheMs ?? defaultStaleCacheMs,
       unknownPolicyCacheMs: staleCacheMs ?? poolRulesOf(this.#options).unknownPolicyCacheMs,
       policies: new PolicyRegistry([...policyDefinitions, ...(this.#options.policies ?? [])]),
