@@ -24,8 +24,9 @@ async function attempts(pool: FollowedPool, working?: number): Promise<number[]>
   await pool
     .reach('tcp', ({ elementId }, release) => {
       tried.push(elementId);
-      if (elementId === working) return Promise.resolve(release());
-      return Promise.reject(Object.assign(new Error('silence'), { code: 'ETIMEDOUT' }));
+      if (elementId !== working) throw Object.assign(new Error('silence'), { code: 'ETIMEDOUT' });
+      release();
+      return Promise.resolve();
     })
     .catch(() => undefined);
   return tried;
