@@ -7,6 +7,8 @@ import type { RemovalReason } from './registrar-event.ts';
 /** Longer than a registrar that has missed a deregistration goes on listing the element, with the default timers. */
 const rememberedMs = 30_000;
 const maxRemembered = 100_000;
+/** Of elements that were lost, so many can still deregister. */
+const maxLost = 4_096;
 /** An answer names at most this many elements. */
 const maxNamed = 500;
 
@@ -31,6 +33,8 @@ export class Withdrawals {
   /** The oldest first. */
   readonly #all = new Set<Withdrawal>();
   readonly #byPool = new Map<PoolHandle, Map<number, Withdrawal>>();
+  /** The identifier and the pool of each element that was lost, the oldest first. */
+  readonly #lost = new Set<string>();
 
   constructor(host: Host, handlespace: Handlespace) {
     this.#host = host;
@@ -40,12 +44,15 @@ export class Withdrawals {
   elementLeft({ pool: { handle: poolHandle }, elementId }: Element, isLost: boolean): void {
     const earlier = this.#byPool.get(poolHandle)?.get(elementId);
     if (earlier !== undefined) this.#forget(earlier);
-    if (isLost) return;
-    const withdrawal = { poolHandle, elementId, untilMs: this.#host.nowMs() + rememberedMs };
-    const ofPool = this.#byPool.get(poolHandle) ?? new Map<number, Withdrawal>();
-    this.#byPool.set(poolHandle, ofPool.set(elementId, withdrawal));
-    this.#all.add(withdrawal);
-    this.#forgetOld();
+    const name = nameOf(poolHandle, elementId);
+    this.#lost.delete(name);
+    if (!isLost) this.#add(poolHandle, elementId);
+    else if (this.#lost.add(name).size > maxLost) this.#lost.delete(this.#lost.values().next().value ?? '');
+  }
+
+  /** A stalled process can deregister after it was lost. Other unknown elements are ignored, since anybody can make them up. */
+  unknownElementDeregistered(poolHandle: PoolHandle, elementId: number): void {
+    if (this.#lost.delete(nameOf(poolHandle, elementId))) this.#add(poolHandle, elementId);
   }
 
   /**
@@ -64,6 +71,14 @@ export class Withdrawals {
     return elementIds;
   }
 
+  #add(poolHandle: PoolHandle, elementId: number): void {
+    const withdrawal = { poolHandle, elementId, untilMs: this.#host.nowMs() + rememberedMs };
+    const ofPool = this.#byPool.get(poolHandle) ?? new Map<number, Withdrawal>();
+    this.#byPool.set(poolHandle, ofPool.set(elementId, withdrawal));
+    this.#all.add(withdrawal);
+    this.#forgetOld();
+  }
+
   #forgetOld(): void {
     for (const oldest of this.#all) {
       if (this.#all.size <= maxRemembered && oldest.untilMs > this.#host.nowMs()) return;
@@ -77,4 +92,8 @@ export class Withdrawals {
     ofPool?.delete(withdrawal.elementId);
     if (ofPool?.size === 0) this.#byPool.delete(withdrawal.poolHandle);
   }
+}
+
+function nameOf(poolHandle: PoolHandle, elementId: number): string {
+  return `${elementId} ${poolHandle}`;
 }

@@ -71,3 +71,13 @@ describe.each(['typed', 'rfc'] as const)('all registrars call an element withdra
     expect(withdrawnAfter(0)).toEqual([[], []]);
   });
 });
+
+it('a registrar calls an element withdrawn that deregisters after it was lost', () => {
+  const { world, first, withdrawnAfter } = twoRegistrars('rfc');
+  world.suspend('e1');
+  world.clock.runUntil(() => world.registrars()[0]?.engine.handlespace.elementCount === 1, 60_000);
+  expect(withdrawnAfter(0)[0]).toEqual([]);
+  first.engine.stop();
+  world.resume('e1');
+  expect(withdrawnAfter(5_000).flat()).toEqual([1]);
+});

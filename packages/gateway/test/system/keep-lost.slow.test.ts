@@ -104,6 +104,10 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('curl'))).each(['SCTP', 'T
       await allAnswer('8082');
       await returning.stop('SIGTERM');
       await allAnswer('8081');
+
+      lost.kill('SIGTERM');
+      lost.kill('SIGCONT');
+      await allAnswer('none');
     }, 240_000);
   },
 );

@@ -23,6 +23,7 @@ export class Deregistrations {
     const { poolHandle, elementId } = message;
     const element = handlespace.find(poolHandle, elementId);
     if (element === undefined) {
+      this.#core.withdrawals.unknownElementDeregistered(poolHandle, elementId);
       this.#respond(link, message, []);
       return;
     }
