@@ -36,7 +36,7 @@ export const gatewayCommand = defineCommand({
     ),
     maxDeliveryAttempts: integer(
       '<count>',
-      'a call fails when this many servers are lost during it; keep it below the size of the pool (default: 5)',
+      'a call fails when this many servers are lost during it; without it, one call can kill five or more',
       { min: 1 },
     ),
     noMemoryBudget: flag('accept requests even when the heap is filling up; a flood can then crash it'),

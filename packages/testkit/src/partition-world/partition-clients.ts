@@ -63,6 +63,7 @@ export function statelessCalls(
       isNewer: false,
       version: 4,
       invitesComparison,
+      isFull: false,
       isBroken: () => false,
       kill: () => undefined,
     });
