@@ -3,7 +3,7 @@ import { EventLog, type PoolEvent, sentenceOf } from '@rserpool/web/events';
 import * as z from 'zod';
 import type { Component, ComponentObserver, LifeEvent } from './demo-component.ts';
 import type { DemoEvent } from './demo-process.ts';
-import { type DemoTakeover, type DemoUserResult, demoUserSummary } from './demo-result.ts';
+import { type DemoMove, type DemoTakeover, type DemoUserResult, demoUserSummary } from './demo-result.ts';
 import { UserRecord, UserTotals } from './user-record.ts';
 
 const ofElement = z.looseObject({ elementId: z.number() });
@@ -19,6 +19,7 @@ export class DemoRecord implements ComponentObserver {
   /** What ended although nobody wanted that. */
   readonly crashed: string[] = [];
   readonly takeovers: DemoTakeover[] = [];
+  readonly moves: DemoMove[] = [];
   /** Of users that have ended. */
   readonly users: DemoUserResult[] = [];
   /** The home registrar of each element, by identifier. */
@@ -75,6 +76,7 @@ export class DemoRecord implements ComponentObserver {
       this.users.push(demoUserSummary(name, report));
     } else if (kindOf(name) === 'user') {
       const event = this.user(name).onReport(report);
+      if (event?.type === 'moved' || event?.type === 'part-moved') this.moves.push({ user: name, event });
       if (event !== undefined) this.add(name, event);
     }
   }

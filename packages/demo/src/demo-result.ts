@@ -1,4 +1,4 @@
-import { counted } from '@rserpool/web/events';
+import { counted, type PoolEvent } from '@rserpool/web/events';
 import * as z from 'zod';
 
 const userSummary = z.object({
@@ -40,6 +40,13 @@ export interface DemoTakeover {
   readonly afterMs: number;
 }
 
+/** A session changed its server: that of a user's pings, or that of one part of its picture. */
+export interface DemoMove {
+  readonly user: string;
+  readonly event: Extract<PoolEvent, { type: 'moved' | 'part-moved' }>;
+}
+
+/** `demo --json` prints this whole. */
 export interface DemoResult {
   readonly users: readonly DemoUserResult[];
   readonly takeovers: readonly DemoTakeover[];

@@ -20,7 +20,7 @@ export interface DemoState {
 /** What the live page shows of the demo. @param previous what this browser has got last */
 export function demoView(state: DemoState, previous: PoolView | undefined): PoolView {
   const { components, record, verbsOf } = state;
-  const { answers, lost, pictures, missingPoints, moved, longestPauseMs } = record.totals;
+  const { answers, lost, pictures, missingPoints, longestPauseMs } = record.totals;
   const hasGuests = components.some(({ machine }) => machine !== undefined);
   return {
     nowMs: record.log.nowMs,
@@ -41,7 +41,7 @@ export function demoView(state: DemoState, previous: PoolView | undefined): Pool
       ['lost', String(lost)],
       ['pictures', String(pictures)],
       ['points lost', String(missingPoints)],
-      ['sessions moved', String(moved)],
+      ['sessions moved', String(record.moves.length)],
       ['longest pause', `${longestPauseMs} ms`],
     ],
     pictures: userNames.flatMap((user) => pictureOf(user, record, previous) ?? []),

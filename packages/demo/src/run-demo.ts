@@ -9,7 +9,7 @@ import { type LivePage, serveLivePage } from '@rserpool/operations/live-page';
 import { verbsOf } from './demo-component.ts';
 import { DemoNetwork } from './demo-network.ts';
 import { DemoRecord } from './demo-record.ts';
-import type { DemoResult } from './demo-result.ts';
+import type { DemoMove, DemoResult } from './demo-result.ts';
 import { type DemoState, demoView } from './demo-view.ts';
 import type { Invitation } from './invitation.ts';
 import { JoinedMachines } from './joined-machines.ts';
@@ -47,7 +47,9 @@ const goneAfterMs = 5_000;
  * of its live page.
  * @throws Error if a process does not start, or if the demo is interrupted
  */
-export async function runDemo(options: DemoOptions): Promise<DemoResult> {
+export async function runDemo(
+  options: DemoOptions,
+): Promise<{ result: DemoResult; moves: readonly DemoMove[] }> {
   const { inviteAt, transport, progress, signal } = options;
   let isEnding = false;
   const record = new DemoRecord((who, event) => {
@@ -92,7 +94,7 @@ export async function runDemo(options: DemoOptions): Promise<DemoResult> {
     progress('the users stop, and wait for outstanding replies');
     isEnding = true;
     await network.endUsers();
-    return resultOf(record, visited);
+    return { result: resultOf(record, visited), moves: record.moves };
   } finally {
     isEnding = true;
     stopStaggering();

@@ -25,7 +25,6 @@ export class UserTotals {
   parts = 0;
   pictures = 0;
   missingPoints = 0;
-  moved = 0;
   longestPauseMs = 0;
 }
 
@@ -99,7 +98,6 @@ export class UserRecord {
         return undefined;
       case 'failover': {
         const { fromElementId, toElementId, durationMs } = failover.parse(event);
-        this.#totals.moved++;
         this.sessions.set('pings', toElementId);
         return { type: 'moved', from: nameOf(fromElementId), to: nameOf(toElementId), tookMs: durationMs };
       }
@@ -144,7 +142,6 @@ export class UserRecord {
     this.#totals.parts++;
     const change = this.#hear(part.tile, part.elementId);
     if (change === undefined) return undefined;
-    this.#totals.moved++;
     return { type: 'part-moved', part: part.tile + 1, to: nameOf(part.elementId), ...change };
   }
 

@@ -34,6 +34,7 @@ test('the demo kills elements and a registrar, loses nothing, and leaves no proc
       { user: 'Ben', lost: 0, replyNumberGaps: 0 },
     ],
   });
+  expect(Object.keys(result).join()).toBe('event,users,takeovers,pictures,killed,crashed,visited,problems');
   expect(stdout).toMatch(/"text":"R1 started, process (\d+)","who":"R1","type":"start","pid":\1\}/);
   expect(result['takeovers']).not.toEqual([]);
   expect(result['killed']).toHaveLength(3);
@@ -62,6 +63,39 @@ test('the address stays on a screen of 24 rows, and the summary names commands t
   await waiting.line('Ben has a session');
   waiting.kill('SIGINT');
   expect((await waiting.end()).code).toBe(ExitCode.interrupted);
+}, 120_000);
+
+test('the last screen lists the moved parts of pictures, and counts moved sessions as the page does', async () => {
+  const demo = new CliProcess(['demo']);
+  const url = new URL(/http\S+/.exec(await demo.line('To watch'))?.[0] ?? '');
+  const { view, leave } = await watchPage(url);
+  const painter = () =>
+    view()?.components.find(({ isMidTile, verbs }) => isMidTile && verbs.includes('kill'));
+  await expect.poll(painter, patient).toBeDefined();
+  const killed = painter()?.name ?? '';
+  expect(await postDeed(url, 'kill', killed)).toEqual([204, '']);
+  await expect.poll(() => demo.stdout, patient).toMatch(new RegExp(`part \\d: ${killed} → `));
+  // A session that has moved is counted with its first answer from the next server, so wait until the pictures of the kill are complete.
+  const interrupted = view()?.pictures?.map(({ number }) => number) ?? [];
+  const areComplete = () => interrupted.every((number, at) => (view()?.pictures?.[at]?.number ?? 0) > number);
+  await expect.poll(areComplete, { timeout: 90_000 }).toBe(true);
+  const moved = Object.fromEntries(view()?.totals ?? [])['sessions moved'];
+  leave();
+
+  const { stdout } = await demo.end();
+  expect(stdout).toMatch(new RegExp(`^sessions moved .*\\n${moved} `, 'm'));
+  expect(stdout.match(/^\S+ +\S+ +.*'s (pings|picture) +\d+ ms$/gm)).toHaveLength(Number(moved));
+  expect(stdout).toMatch(new RegExp(`^\\S+ +${killed} +part \\d of \\w+'s picture`, 'm'));
+}, 180_000);
+
+test('the last screen has no table of takeovers if nothing has moved', async () => {
+  const demo = new CliProcess(['demo']);
+  const { leave } = await watchPage(new URL(/http\S+/.exec(await demo.line('To watch'))?.[0] ?? ''));
+  await demo.line('somebody watches');
+  leave();
+  const { stdout } = await demo.end();
+  expect(stdout).toMatch(/^sessions moved .*\n0 /m);
+  expect(stdout).not.toContain('taken over by');
 }, 120_000);
 
 test('over TLS, Ctrl-C ends the demo and all its processes', async () => {

@@ -79,7 +79,7 @@ export const demoCommand = defineCommand({
       return ExitCode.ok;
     }
     const { runDemo } = await import('@rserpool/demo/run-demo'); // with an HTTP server, which other commands need not load
-    const result = await runDemo({
+    const { result, moves } = await runDemo({
       durationMs: settings.duration ?? (inviteAt === undefined ? storyMs : Infinity),
       pingIntervalMs: settings.interval,
       transport: settings.transport ?? 'auto',
@@ -94,7 +94,7 @@ export const demoCommand = defineCommand({
     const problems = demoProblems(result);
     if (settings.json) output.json({ event: 'result', ...result, problems });
     else {
-      printDemoResult(result, output);
+      printDemoResult(result, moves, output);
       output.line(nextSteps);
       output.line(problems.length === 0 ? 'Nothing was lost.' : `Failed: ${problems.join('; ')}.`);
     }

@@ -1,21 +1,22 @@
-import type { DemoResult } from '@rserpool/demo';
+import type { DemoMove, DemoResult } from '@rserpool/demo';
 import { nameOf } from '@rserpool/web/cast';
 import { counted } from '@rserpool/web/events';
 import type { Output } from './output.ts';
 
-export function printDemoResult(result: DemoResult, output: Output): void {
-  output.table(
-    ['user', 'sent', 'answered', 'lost', 'sent again', 'duplicated', 'failovers', 'failover times'],
-    result.users.map((user) => [
-      user.user,
-      ...[user.sent, user.answered, user.lost, user.resent, user.duplicated, user.failovers.length].map(
-        String,
-      ),
-      user.failovers.map(({ durationMs }) => `${durationMs.toFixed(0)} ms`).join(', '),
-    ]),
+/** Prints the demo's last screen. Its totals have the names and values of those on the live page. */
+export function printDemoResult(result: DemoResult, moves: readonly DemoMove[], output: Output): void {
+  const table: Output['table'] = (head, rows) => {
+    if (rows.length === 0) return;
+    output.table(head, rows);
+    output.line('');
+  };
+  table(
+    ['user', 'pings sent', 'answered', 'lost', 'sent again', 'duplicated'],
+    result.users.map(({ user, sent, answered, lost, resent, duplicated }) =>
+      [user, sent, answered, lost, resent, duplicated].map(String),
+    ),
   );
-  output.line('');
-  output.table(
+  table(
     ['taken over by', 'from', 'what', 'after'],
     [
       ...result.takeovers.map(({ byId, targetId, elements, afterMs }) => [
@@ -24,21 +25,17 @@ export function printDemoResult(result: DemoResult, output: Output): void {
         counted(elements, 'server'),
         `${afterMs.toFixed(0)} ms`,
       ]),
-      ...result.users.flatMap(({ user, failovers }) =>
-        failovers.map(({ fromElementId, toElementId, durationMs }) => [
-          nameOf(toElementId),
-          nameOf(fromElementId),
-          `session of ${user}`,
-          `${durationMs.toFixed(0)} ms`,
-        ]),
-      ),
+      ...moves.map(moveRow),
     ],
   );
-  output.line('');
-  const { parts, complete, missingPoints } = result.pictures;
-  output.table(
-    ['parts of pictures', 'complete pictures', 'points missing'],
-    [[parts, complete, missingPoints].map(String)],
-  );
-  output.line('');
+  const { complete, missingPoints } = result.pictures;
+  table(['sessions moved', 'pictures', 'points lost'], [[moves.length, complete, missingPoints].map(String)]);
+}
+
+function moveRow({ user, event }: DemoMove): string[] {
+  const [session, afterMs] =
+    event.type === 'moved'
+      ? [`${user}'s pings`, event.tookMs]
+      : [`part ${event.part} of ${user}'s picture`, event.pauseMs];
+  return [event.to, event.from, session, `${afterMs.toFixed(0)} ms`];
 }
