@@ -46,7 +46,8 @@ export class ListCoverage {
       const remedy = "Remove the registrar's limit resolutionItems if you have set it, or split the pool.";
       this.#warn(poolHandle, `This client knows only ${count} of the pool's servers at a time. ${remedy}`);
     } else if (this.isWhole === undefined && count === olderRegistrarItems) {
-      const remedy = 'If the pool has more, upgrade the registrar.';
+      const remedy =
+        "If the pool has more, upgrade the registrar. If it is RSPLIB's, which never lists more, replace it or split the pool.";
       this.#warn(poolHandle, `The registrar lists ${count} servers, which is its default limit. ${remedy}`);
     }
   }
