@@ -118,7 +118,7 @@ export const callMutations: readonly Mutation[] = [
     name: 'change-in-place-of-the-state',
     broken: 'a caller keeps only the last change, without the state that it belongs to',
     package: 'core',
-    file: 'session/cookie-store.ts',
+    file: 'session/cookies/cookie-store.ts',
     from: 'isChangeOf(this.#whole, cookie) ? this.#whole : undefined',
     to: 'isChangeOf(this.#whole, cookie) ? undefined : undefined',
   },

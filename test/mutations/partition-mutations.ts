@@ -12,7 +12,7 @@ export const partitionMutations: readonly Mutation[] = [
   {
     name: 'sessions-are-no-last-resort',
     broken: 'a new session does not try the server of an open one, once the registrars have lost it',
-    file: 'session/session-engine.ts',
+    file: 'session/plain/session-engine.ts',
     from: '    this.#onDisconnected = this.#search.noteConnection(connection);\n',
     to: '',
   },
@@ -34,7 +34,7 @@ export const partitionMutations: readonly Mutation[] = [
   {
     name: 'no-backups',
     broken: 'one silent server uses up the whole time for opening a session',
-    file: 'session/element-search.ts',
+    file: 'session/search/element-search.ts',
     from: '    if (limitMs !== Infinity) {',
     to: '    if (limitMs < 0) {',
   },

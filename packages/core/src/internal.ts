@@ -1,10 +1,10 @@
 // `@rserpool/core/internal`: the parts of sessions on which the RPC engine builds its own.
 export { runInContext } from './port/execution-context.ts';
 export type { ExecutionContext } from './port/execution-context.ts';
-export { ChangeBudget } from './session/change-budget.ts';
+export { ChangeBudget } from './session/cookies/change-budget.ts';
 export { ControlChannel } from './session/control-channel.ts';
-export { failureOfConnection, failureToConnect, refusal } from './session/element-failure.ts';
-export type { ElementFailure } from './session/element-failure.ts';
+export { failureOfConnection, failureToConnect, refusal } from './session/search/element-failure.ts';
+export type { ElementFailure } from './session/search/element-failure.ts';
 export {
   concatenate,
   decodeHeader,
@@ -13,8 +13,8 @@ export {
   joinedHeaderBytes,
   nameOf,
   partsOf,
-} from './session/sealed-cookie-format.ts';
-export type { ServedSessionHandler } from './session/served-session.ts';
+} from './session/cookies/sealed-cookie-format.ts';
+export type { ServedSessionHandler } from './session/plain/served-session.ts';
 export {
   isRejection,
   isWantedElement,

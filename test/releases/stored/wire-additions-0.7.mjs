@@ -9,7 +9,7 @@ import { BroadcastSocket } from '@rserpool/transport';
 import * as wire from '@rserpool/wire';
 import { readResume, resumeText } from './node_modules/@rserpool/call-engine/dist/server/resume.js';
 import { AnswerParts } from './node_modules/@rserpool/core/dist/pool-user/whole-lists.js';
-import { ElementLink } from './node_modules/@rserpool/core/dist/session/element-link.js';
+import { ElementLink } from './node_modules/@rserpool/core/dist/session/plain/element-link.js';
 import { openBeacon } from './node_modules/@rserpool/sara/dist/recovery/address-beacon.js';
 import { AddressProbe, answerProbes } from './node_modules/@rserpool/sara/dist/recovery/address-probe.js';
 import { partnerMessages } from './node_modules/@rserpool/sara/dist/recovery/partner-messages.js';

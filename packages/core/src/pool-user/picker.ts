@@ -3,7 +3,7 @@ import type { PolicyDefinition, PolicyMember, PolicyOrder } from '../policies/po
 import type { PolicyRegistry } from '../policies/policy-registry.ts';
 import { isSamePolicy, hasSameValues, reportedDistanceMs } from '../policies/policy-values.ts';
 import type { Host } from '../port/host.ts';
-import type { ElementFailure } from '../session/element-failure.ts';
+import type { ElementFailure } from '../session/search/element-failure.ts';
 import { SuspectHosts } from './suspect-hosts.ts';
 import type { ServerFailure } from './suspect-hosts.ts';
 

@@ -6,7 +6,7 @@ import type {
   Selection,
   SelectionFailure,
   SelectOptions,
-} from '../session/element-selector.ts';
+} from '../session/search/element-selector.ts';
 import { LookupPacer } from './lookup-pacer.ts';
 import type { OtherRegistrars } from './other-registrars.ts';
 import type { PoolUserSettings } from './pool-user-options.ts';

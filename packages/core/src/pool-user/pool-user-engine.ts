@@ -14,15 +14,15 @@ import { standardPolicies } from '../policies/standard-policies.ts';
 import type { Channel } from '../port/channel.ts';
 import type { Host, Timer } from '../port/host.ts';
 import { RegistrarHunt } from '../registrar-hunt/registrar-hunt.ts';
-import { unexplainedFailure } from '../session/element-failure.ts';
-import type { ElementFailure, OpenConnection } from '../session/element-failure.ts';
+import { unexplainedFailure } from '../session/search/element-failure.ts';
+import type { ElementFailure, OpenConnection } from '../session/search/element-failure.ts';
 import type {
   ElementSelector,
   Ranking,
   SelectedElement,
   Selection,
   SelectOptions,
-} from '../session/element-selector.ts';
+} from '../session/search/element-selector.ts';
 import { FailureReports } from './failure-reports.ts';
 import { OtherRegistrars } from './other-registrars.ts';
 import type {

@@ -8,8 +8,8 @@ import type {
 } from '@rserpool/wire';
 import { addressesOf } from '../port/addresses.ts';
 import type { Host } from '../port/host.ts';
-import type { ElementFailure, OpenConnection } from '../session/element-failure.ts';
-import type { Ranking } from '../session/element-selector.ts';
+import type { ElementFailure, OpenConnection } from '../session/search/element-failure.ts';
+import type { Ranking } from '../session/search/element-selector.ts';
 import { sessionDefaults } from '../session/session-options.ts';
 import { keptElementsReviewMs, LastResorts, namesOf } from './last-resorts.ts';
 import { Picker } from './picker.ts';

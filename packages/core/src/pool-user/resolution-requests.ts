@@ -2,7 +2,7 @@ import type { ErrorCause, HandleResolution, PoolElementParameter, PoolHandle } f
 import type { Host, Timer } from '../port/host.ts';
 import type { RegistrarHunt } from '../registrar-hunt/registrar-hunt.ts';
 import type { PoolUserSettings } from './pool-user-options.ts';
-import type { SelectionFailure } from '../session/element-selector.ts';
+import type { SelectionFailure } from '../session/search/element-selector.ts';
 
 /** Why a pool handle could not be resolved. */
 export type ResolutionFailure =

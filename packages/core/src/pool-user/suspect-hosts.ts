@@ -1,5 +1,5 @@
 import type { IpAddress } from '@rserpool/wire';
-import type { ElementFailure, OpenConnection } from '../session/element-failure.ts';
+import type { ElementFailure, OpenConnection } from '../session/search/element-failure.ts';
 
 /**
  * A refusal counts against its host only this long, since another try there costs just a round trip. That is enough to lead a search past a

@@ -1,6 +1,6 @@
 import type { Message } from '../port/association.ts';
 import type { DownReason } from '../port/channel.ts';
-import type { CookieOrigin, CookieRefusal, StateParts } from './cookie-seal.ts';
+import type { CookieOrigin, CookieRefusal, StateParts } from './cookies/cookie-seal.ts';
 
 /** Why a user's state was not restored. */
 export type StateRefusal =

@@ -1,8 +1,8 @@
 import type { PoolElementParameter, PoolHandle, Profile } from '@rserpool/wire';
 import type { Host } from '../port/host.ts';
-import type { CookieHistory } from './cookie-history.ts';
-import { maxCookieBytes } from './cookie-seal.ts';
-import type { CookieSeal } from './cookie-seal.ts';
+import type { CookieHistory } from './cookies/cookie-history.ts';
+import { maxCookieBytes } from './cookies/cookie-seal.ts';
+import type { CookieSeal } from './cookies/cookie-seal.ts';
 
 export interface ServedSessionOptions {
   readonly host: Host;

@@ -1,6 +1,6 @@
 import type { Message } from '../port/association.ts';
-import type { SessionElement } from './element-connection.ts';
-import type { SelectionFailure } from './element-selector.ts';
+import type { SessionElement } from './search/element-connection.ts';
+import type { SelectionFailure } from './search/element-selector.ts';
 
 /** Why a session left an element. */
 export type FailoverReason =

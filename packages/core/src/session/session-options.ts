@@ -1,8 +1,8 @@
 import type { PoolHandle, Profile } from '@rserpool/wire';
 import type { Host } from '../port/host.ts';
-import { maxCookieBytes } from './cookie-seal.ts';
-import type { ElementConnector } from './element-connection.ts';
-import type { ElementSelector } from './element-selector.ts';
+import { maxCookieBytes } from './cookies/cookie-seal.ts';
+import type { ElementConnector } from './search/element-connection.ts';
+import type { ElementSelector } from './search/element-selector.ts';
 
 /** How a session behaves. Times are in milliseconds; Infinity means never. */
 export interface SessionEngineOptions {

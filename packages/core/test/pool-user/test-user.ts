@@ -3,7 +3,7 @@ import type { PoolUserEvent, PoolUserEngineOptions } from '../../src/pool-user/p
 import type { Resolution } from '../../src/pool-user/resolution-requests.ts';
 import { CauseCode } from '@rserpool/wire';
 import type { AsapMessage, HandleResolutionResponse, PoolElementParameter, PoolHandle } from '@rserpool/wire';
-import type { Selection } from '../../src/session/element-selector.ts';
+import type { Selection } from '../../src/session/search/element-selector.ts';
 import { cause, element, testPool } from '../registrar-hunt/asap-world.ts';
 import type { AsapWorld, CountingHost, FakeRegistrar } from '../registrar-hunt/asap-world.ts';
 

@@ -5,7 +5,7 @@ import { commitNoticeMessage } from '../../src/session/commits/commit-message.ts
 import { CommitSessionEngine } from '../../src/session/commits/commit-session-engine.ts';
 import type { CommitSessionOptions } from '../../src/session/commits/commit-session-engine.ts';
 import { ServedCommitSession } from '../../src/session/commits/served-commit-session.ts';
-import { plainCookies } from '../../src/session/cookie-seal.ts';
+import { plainCookies } from '../../src/session/cookies/cookie-seal.ts';
 import { control, controlBytes, message, pool, shown, textOf } from './support/messages.ts';
 import { SessionWorld } from './support/session-world.ts';
 import { UserRecorder } from './support/user-recorder.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { CookieHistory } from '../../src/session/cookie-history.ts';
+import { CookieHistory } from '../../src/session/cookies/cookie-history.ts';
 
 describe('cookie history', () => {
   it('takes the same or a later cookie of a session, and each session by itself', () => {

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
-import { DeliveryAttempts } from '../../src/session/delivery-attempts.ts';
-import { RequestQueue } from '../../src/session/request-queue.ts';
+import { DeliveryAttempts } from '../../src/session/plain/delivery-attempts.ts';
+import { RequestQueue } from '../../src/session/plain/request-queue.ts';
 import { message } from './support/messages.ts';
 
 test('a request without onSendError is given up if it cannot be sent', () => {

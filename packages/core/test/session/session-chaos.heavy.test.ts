@@ -3,7 +3,7 @@
  * reach an element is reported once, and the state that is restored is exactly that of the last cookie that the user has.
  */
 import { describe, expect, it } from 'vitest';
-import { SessionEngine } from '../../src/session/session-engine.ts';
+import { SessionEngine } from '../../src/session/plain/session-engine.ts';
 import { countingService } from './support/counting-service.ts';
 import { elementAddress } from './support/messages.ts';
 import { RequestApp } from './support/request-app.ts';

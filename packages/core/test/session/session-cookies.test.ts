@@ -3,7 +3,7 @@ import type { AsapMessage } from '@rserpool/wire';
 import { describe, expect, it } from 'vitest';
 import type { Association, Message } from '../../src/port/association.ts';
 import { TransportError } from '../../src/port/transport-error.ts';
-import { maxCookieBytes } from '../../src/session/cookie-seal.ts';
+import { maxCookieBytes } from '../../src/session/cookies/cookie-seal.ts';
 import { control, controlBytes, elementParameter, message, pool, shown } from './support/messages.ts';
 import { echo, remembering } from './support/services.ts';
 import { SessionWorld } from './support/session-world.ts';

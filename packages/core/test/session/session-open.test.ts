@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { ElementSelector } from '../../src/session/element-selector.ts';
+import type { ElementSelector } from '../../src/session/search/element-selector.ts';
 import { elementTransport, message } from './support/messages.ts';
 import { SessionWorld } from './support/session-world.ts';
 

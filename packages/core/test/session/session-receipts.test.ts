@@ -1,8 +1,8 @@
 import { poolHandle } from '@rserpool/wire';
 import { describe, expect, it } from 'vitest';
 import type { Association } from '../../src/port/association.ts';
-import { OrderedSender } from '../../src/session/ordered-sender.ts';
-import { SentMessages } from '../../src/session/sent-messages.ts';
+import { OrderedSender } from '../../src/session/plain/ordered-sender.ts';
+import { SentMessages } from '../../src/session/plain/sent-messages.ts';
 import { sessionDefaults } from '../../src/session/session-options.ts';
 import { controlBytes, elementParameter, elementTransport, message } from './support/messages.ts';
 import { echo } from './support/services.ts';

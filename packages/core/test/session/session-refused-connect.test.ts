@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { ElementConnector } from '../../src/session/element-connection.ts';
+import type { ElementConnector } from '../../src/session/search/element-connection.ts';
 import { elementAddress } from './support/messages.ts';
 import { SessionWorld } from './support/session-world.ts';
 

@@ -2,10 +2,10 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Message } from '../../src/port/association.ts';
-import { plainCookies } from '../../src/session/cookie-seal.ts';
-import { ServedSession } from '../../src/session/served-session.ts';
-import type { ServedSessionHandler } from '../../src/session/served-session.ts';
-import { SessionEngine } from '../../src/session/session-engine.ts';
+import { plainCookies } from '../../src/session/cookies/cookie-seal.ts';
+import { ServedSession } from '../../src/session/plain/served-session.ts';
+import type { ServedSessionHandler } from '../../src/session/plain/served-session.ts';
+import { SessionEngine } from '../../src/session/plain/session-engine.ts';
 import type { SessionHandler } from '../../src/session/session-handler.ts';
 import { pool } from './support/messages.ts';
 import { SessionWorld } from './support/session-world.ts';

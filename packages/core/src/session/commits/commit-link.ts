@@ -13,7 +13,7 @@ import type { Association, AssociationHandler, Message, ProgressDirection } from
 import type { DownReason } from '../../port/channel.ts';
 import type { Timer } from '../../port/host.ts';
 import { ControlChannel } from '../control-channel.ts';
-import type { ElementConnection, SessionElement } from '../element-connection.ts';
+import type { ElementConnection, SessionElement } from '../search/element-connection.ts';
 import type { FailoverReason } from '../session-handler.ts';
 import { isRejection, isWantedElement, logWrongPool, noticeMessage } from '../session-notices.ts';
 import type { SessionEngineOptions } from '../session-options.ts';

@@ -1,8 +1,8 @@
 import { messageOverheadBytes } from '../../port/association.ts';
 import type { Message } from '../../port/association.ts';
 import { Outbox } from '../outbox.ts';
-import type { SessionRequest } from '../request-queue.ts';
-import type { QueueLimits } from '../sent-messages.ts';
+import type { SessionRequest } from '../plain/request-queue.ts';
+import type { QueueLimits } from '../plain/sent-messages.ts';
 
 /** The messages and requests that the client's state does not include yet, in the order in which the application sent them. */
 export class CommitLog {

@@ -1,10 +1,10 @@
 import type { Message, NetworkPath, ProgressDirection } from '../../port/association.ts';
 import type { Timer } from '../../port/host.ts';
 import { CloseWatchdog } from '../close-watchdog.ts';
-import { CookieStore } from '../cookie-store.ts';
-import type { ElementConnection } from '../element-connection.ts';
-import { ElementSearch } from '../element-search.ts';
-import type { SessionRequest } from '../request-queue.ts';
+import { CookieStore } from '../cookies/cookie-store.ts';
+import type { ElementConnection } from '../search/element-connection.ts';
+import { ElementSearch } from '../search/element-search.ts';
+import type { SessionRequest } from '../plain/request-queue.ts';
 import type {
   FailoverStarted,
   SendResult,

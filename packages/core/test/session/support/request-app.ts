@@ -1,5 +1,5 @@
 import type { Message } from '../../../src/port/association.ts';
-import type { SessionEngine } from '../../../src/session/session-engine.ts';
+import type { SessionEngine } from '../../../src/session/plain/session-engine.ts';
 import type {
   FailoverCompleted,
   FailoverReason,

@@ -1,12 +1,12 @@
 import { textBytes, textFromBytes } from '@rserpool/wire';
 import type { Message } from '../../../src/port/association.ts';
 import type { DownReason } from '../../../src/port/channel.ts';
-import type { CookieOrigin, StateParts } from '../../../src/session/cookie-seal.ts';
+import type { CookieOrigin, StateParts } from '../../../src/session/cookies/cookie-seal.ts';
 import type {
   ServedSession,
   ServedSessionHandler,
   StateRefusal,
-} from '../../../src/session/served-session.ts';
+} from '../../../src/session/plain/served-session.ts';
 import { message, textOf } from './messages.ts';
 
 /** What a test's service does beside writing down. */

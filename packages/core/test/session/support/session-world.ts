@@ -8,11 +8,15 @@ import {
 } from '@rserpool/world';
 import type { VirtualHost, VirtualNode } from '@rserpool/world';
 import type { Association, AssociationHandler } from '../../../src/port/association.ts';
-import { plainCookies } from '../../../src/session/cookie-seal.ts';
-import type { ElementSelector, Selection, SelectionFailure } from '../../../src/session/element-selector.ts';
-import { ServedSession } from '../../../src/session/served-session.ts';
-import type { ServedSessionOptions } from '../../../src/session/served-session.ts';
-import { SessionEngine } from '../../../src/session/session-engine.ts';
+import { plainCookies } from '../../../src/session/cookies/cookie-seal.ts';
+import type {
+  ElementSelector,
+  Selection,
+  SelectionFailure,
+} from '../../../src/session/search/element-selector.ts';
+import { ServedSession } from '../../../src/session/plain/served-session.ts';
+import type { ServedSessionOptions } from '../../../src/session/plain/served-session.ts';
+import { SessionEngine } from '../../../src/session/plain/session-engine.ts';
 import type { SessionEngineOptions } from '../../../src/session/session-options.ts';
 import { elementAddress, elementTransport, pool } from './messages.ts';
 import { ServedRecorder } from './served-recorder.ts';

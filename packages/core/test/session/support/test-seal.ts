@@ -1,6 +1,6 @@
 import { createCipheriv, createDecipheriv, createHash, createHmac, randomBytes } from 'node:crypto';
-import type { CookieCrypto, SealedCookiesOptions } from '../../../src/session/sealed-cookies.ts';
-import { SealedCookies } from '../../../src/session/sealed-cookies.ts';
+import type { CookieCrypto, SealedCookiesOptions } from '../../../src/session/cookies/sealed-cookies.ts';
+import { SealedCookies } from '../../../src/session/cookies/sealed-cookies.ts';
 
 /** The `rserpool` package has the real one, and tests it. */
 const crypto: CookieCrypto = {

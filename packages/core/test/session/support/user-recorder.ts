@@ -1,5 +1,5 @@
 import type { Message } from '../../../src/port/association.ts';
-import type { SessionElement } from '../../../src/session/element-connection.ts';
+import type { SessionElement } from '../../../src/session/search/element-connection.ts';
 import type {
   FailoverCompleted,
   FailoverStarted,

@@ -1,6 +1,6 @@
-import { messageOverheadBytes } from '../port/association.ts';
-import type { Message } from '../port/association.ts';
-import { Outbox } from './outbox.ts';
+import { messageOverheadBytes } from '../../port/association.ts';
+import type { Message } from '../../port/association.ts';
+import { Outbox } from '../outbox.ts';
 
 /** A receipt is due when the user keeps this much memory for messages that were read. */
 const receiptIntervalBytes = 32 * 1024;

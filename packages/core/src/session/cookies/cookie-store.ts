@@ -1,4 +1,4 @@
-import type { Host } from '../port/host.ts';
+import type { Host } from '../../port/host.ts';
 import type { ReadableParts } from './cookie-seal.ts';
 import { readableParts, withPublicPart } from './parted-cookie-format.ts';
 import { isChangeOf, join, joinedHeaderBytes } from './sealed-cookie-format.ts';

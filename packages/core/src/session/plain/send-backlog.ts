@@ -1,5 +1,5 @@
-import type { Association, Message } from '../port/association.ts';
-import { Outbox } from './outbox.ts';
+import type { Association, Message } from '../../port/association.ts';
+import { Outbox } from '../outbox.ts';
 
 /**
  * Stands between an association and a sender that cannot wait when it is asked to, since its messages are made already. They wait here, in

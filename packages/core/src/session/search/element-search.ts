@@ -1,6 +1,6 @@
 import type { BusinessCard, PoolElementParameter, PoolHandle } from '@rserpool/wire';
-import type { Host, Timer } from '../port/host.ts';
-import { backOffMs, withJitterMs } from '../timer/back-off.ts';
+import type { Host, Timer } from '../../port/host.ts';
+import { backOffMs, withJitterMs } from '../../timer/back-off.ts';
 import { ConnectionAttempts } from './connection-attempts.ts';
 import type { ElementConnection, ElementConnector } from './element-connection.ts';
 import { failureOfConnection } from './element-failure.ts';
@@ -11,7 +11,7 @@ import type {
   SelectionFailure,
   SelectOptions,
 } from './element-selector.ts';
-import type { FailoverReason } from './session-handler.ts';
+import type { FailoverReason } from '../session-handler.ts';
 
 /** Backups are tried for this long before the time for a search is over, but only in its second half. */
 const backupLeadMs = 2_000;

@@ -1,5 +1,5 @@
-import type { Message } from '../port/association.ts';
-import type { FailoverReason } from './session-handler.ts';
+import type { Message } from '../../port/association.ts';
+import type { FailoverReason } from '../session-handler.ts';
 
 /** Messages that an element had not acknowledged when the session left it. */
 export interface Undelivered {

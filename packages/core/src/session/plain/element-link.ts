@@ -1,13 +1,13 @@
 import type { SessionHello, SessionReceipt, SessionWelcome } from '@rserpool/wire';
-import { PayloadProtocol } from '../port/association.ts';
-import type { Message } from '../port/association.ts';
-import type { ControlChannel } from './control-channel.ts';
-import type { ElementConnection } from './element-connection.ts';
+import { PayloadProtocol } from '../../port/association.ts';
+import type { Message } from '../../port/association.ts';
+import type { ControlChannel } from '../control-channel.ts';
+import type { ElementConnection } from '../search/element-connection.ts';
 import { OrderedSender } from './ordered-sender.ts';
-import { joinOffer } from './parted-cookie-format.ts';
+import { joinOffer } from '../cookies/parted-cookie-format.ts';
 import { SentMessages } from './sent-messages.ts';
 import type { QueueLimits, Unprocessed } from './sent-messages.ts';
-import { isWantedElement, noticeMessage } from './session-notices.ts';
+import { isWantedElement, noticeMessage } from '../session-notices.ts';
 
 /** A session's connection to its current element. */
 export class ElementLink {

@@ -1,5 +1,5 @@
 import type { Policy, PoolHandle, Transport } from '@rserpool/wire';
-import type { Timer } from '../port/host.ts';
+import type { Timer } from '../../port/host.ts';
 import type { ElementFailure, OpenConnection } from './element-failure.ts';
 
 /** A pool element that a session may connect to. */

@@ -1,17 +1,17 @@
 // Longer than most files, because it is one state machine: what a failover keeps can only be checked in one place.
 import { asapMessages } from '@rserpool/wire';
-import { PayloadProtocol, checkMessage } from '../port/association.ts';
-import type { Message, NetworkPath } from '../port/association.ts';
-import type { DownReason } from '../port/channel.ts';
-import type { Timer } from '../port/host.ts';
-import { CloseWatchdog } from './close-watchdog.ts';
-import { checkIsNotControl } from './control-channel.ts';
-import type { CookieStore } from './cookie-store.ts';
+import { PayloadProtocol, checkMessage } from '../../port/association.ts';
+import type { Message, NetworkPath } from '../../port/association.ts';
+import type { DownReason } from '../../port/channel.ts';
+import type { Timer } from '../../port/host.ts';
+import { CloseWatchdog } from '../close-watchdog.ts';
+import { checkIsNotControl } from '../control-channel.ts';
+import type { CookieStore } from '../cookies/cookie-store.ts';
 import { DeliveryAttempts } from './delivery-attempts.ts';
-import type { ElementConnection } from './element-connection.ts';
+import type { ElementConnection } from '../search/element-connection.ts';
 import type { ElementLink } from './element-link.ts';
-import { ElementSearch } from './element-search.ts';
-import { Outbox } from './outbox.ts';
+import { ElementSearch } from '../search/element-search.ts';
+import { Outbox } from '../outbox.ts';
 import { RequestQueue } from './request-queue.ts';
 import type { SessionRequest } from './request-queue.ts';
 import type { Unprocessed } from './sent-messages.ts';
@@ -23,10 +23,10 @@ import type {
   SessionEnd,
   SessionHandler,
   SessionState,
-} from './session-handler.ts';
-import { sessionDefaults } from './session-options.ts';
-import type { SessionEngineOptions } from './session-options.ts';
-import { SilenceWatchdog, bulkBytes } from './silence-watchdog.ts';
+} from '../session-handler.ts';
+import { sessionDefaults } from '../session-options.ts';
+import type { SessionEngineOptions } from '../session-options.ts';
+import { SilenceWatchdog, bulkBytes } from '../silence-watchdog.ts';
 
 interface Departure {
   readonly reason: FailoverReason;

@@ -1,12 +1,12 @@
 import type { AsapMessage, SessionHello, SessionReceipt, SessionWelcome } from '@rserpool/wire';
 import { causeOfNotice } from '@rserpool/wire';
-import type { Association, Message } from '../port/association.ts';
-import { ControlChannel } from './control-channel.ts';
-import type { ControlChannelHandler, ControlChannelOptions } from './control-channel.ts';
+import type { Association, Message } from '../../port/association.ts';
+import { ControlChannel } from '../control-channel.ts';
+import type { ControlChannelHandler, ControlChannelOptions } from '../control-channel.ts';
 import { OrderedSender, orderedStreamOf } from './ordered-sender.ts';
 import { ReadCounts } from './read-counts.ts';
 import { SendBacklog } from './send-backlog.ts';
-import { isWantedElement, noticeMessage } from './session-notices.ts';
+import { isWantedElement, noticeMessage } from '../session-notices.ts';
 
 type UserKind =
   /** The user has sent nothing yet. It is sent notices, which do no harm if it does not know them. */

@@ -1,6 +1,6 @@
 import { MessageProgress } from './message-progress.ts';
 import type { SavedState } from './message-progress.ts';
-import type { ServedSessionHandler } from './served-session-handler.ts';
+import type { ServedSessionHandler } from '../served-session-handler.ts';
 import type { UserLink } from './user-link.ts';
 
 type Application = Pick<

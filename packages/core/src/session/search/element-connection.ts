@@ -1,6 +1,6 @@
 import type { MessageTransport } from '@rserpool/wire';
-import type { Association, AssociationHandler, Message, ProgressDirection } from '../port/association.ts';
-import type { DownReason } from '../port/channel.ts';
+import type { Association, AssociationHandler, Message, ProgressDirection } from '../../port/association.ts';
+import type { DownReason } from '../../port/channel.ts';
 
 /** A pool element that a session uses, has used or may use. */
 export interface SessionElement {

@@ -1,5 +1,5 @@
-import type { Association } from '../port/association.ts';
-import type { FailoverReason } from './session-handler.ts';
+import type { Association } from '../../port/association.ts';
+import type { FailoverReason } from '../session-handler.ts';
 
 /** How an element has failed. It decides what the failure says about the other elements of its host. */
 export type ElementFailure =

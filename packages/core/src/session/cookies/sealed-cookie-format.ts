@@ -1,6 +1,6 @@
 import type { PoolHandle } from '@rserpool/wire';
 import { poolHandleBytes } from '@rserpool/wire';
-import { allocate, copyBytes } from '../structures/small-bytes.ts';
+import { allocate, copyBytes } from '../../structures/small-bytes.ts';
 import type { CookieOrigin } from './cookie-seal.ts';
 
 /*

@@ -1,4 +1,4 @@
-import type { Association, Message } from '../port/association.ts';
+import type { Association, Message } from '../../port/association.ts';
 
 /** A greeting is repeated on this many streams. Released servers abort a client that sends 100 control messages at once. */
 const maxGreetedStreams = 16;

@@ -1,8 +1,8 @@
 import type { MessageTransport } from '@rserpool/wire';
-import type { Host } from '../port/host.ts';
+import type { Host } from '../../port/host.ts';
 import type { OpenedCookie } from './cookie-seal.ts';
-import type { StateRefusal } from './served-session-handler.ts';
-import type { ServedSessionSettings } from './served-session-options.ts';
+import type { StateRefusal } from '../served-session-handler.ts';
+import type { ServedSessionSettings } from '../served-session-options.ts';
 
 /** Verifies the cookie that a user has brought from its last element. @throws what the seal throws */
 export function openEchoedCookie(

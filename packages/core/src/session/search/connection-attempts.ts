@@ -1,5 +1,5 @@
-import type { DownReason } from '../port/channel.ts';
-import type { Host, Timer } from '../port/host.ts';
+import type { DownReason } from '../../port/channel.ts';
+import type { Host, Timer } from '../../port/host.ts';
 import { ElementConnection } from './element-connection.ts';
 import type { ElementConnector, SessionElement } from './element-connection.ts';
 import { failureToConnect } from './element-failure.ts';

@@ -1,6 +1,6 @@
 import type { PoolHandle } from '@rserpool/wire';
-import type { Host } from '../port/host.ts';
-import { TransportError } from '../port/transport-error.ts';
+import type { Host } from '../../port/host.ts';
+import { TransportError } from '../../port/transport-error.ts';
 import { ChangeBudget } from './change-budget.ts';
 import { maxCookieBytes } from './cookie-seal.ts';
 import type { CookieOrder, CookieSeal, StateParts } from './cookie-seal.ts';

@@ -1,6 +1,6 @@
-import type { Message } from '../port/association.ts';
+import type { Message } from '../../port/association.ts';
 import type { DeliveryAttempts } from './delivery-attempts.ts';
-import type { FailoverReason } from './session-handler.ts';
+import type { FailoverReason } from '../session-handler.ts';
 
 export interface SessionRequest {
   readonly message: Message;

@@ -1,7 +1,7 @@
-import { messageOverheadBytes } from '../port/association.ts';
-import type { Association, Message } from '../port/association.ts';
+import { messageOverheadBytes } from '../../port/association.ts';
+import type { Association, Message } from '../../port/association.ts';
 import { orderedStreamOf } from './ordered-sender.ts';
-import { Outbox } from './outbox.ts';
+import { Outbox } from '../outbox.ts';
 
 /** The memory for acknowledged messages that an element has not read. This exceeds the buffers of an element with the default limits. */
 const maxUnreadBytes = 16 * 1024 * 1024;

@@ -1,6 +1,6 @@
 import type { BusinessCard, PoolElementParameter, PoolHandle } from '@rserpool/wire';
-import { elementWithoutLoopback, isFromThisMachine } from '../access/loopback.ts';
-import type { Association } from '../port/association.ts';
+import { elementWithoutLoopback, isFromThisMachine } from '../../access/loopback.ts';
+import type { Association } from '../../port/association.ts';
 
 /** The card with those elements that the user can reach. Undefined if there are none, because an empty card is malformed. */
 export function businessCardFor(

@@ -1,13 +1,13 @@
 import type { AsapError, AsapMessage, BusinessCard, SessionWelcome } from '@rserpool/wire';
 import { asapMessages } from '@rserpool/wire';
-import { ControlChannel } from './control-channel.ts';
-import { CookieStore } from './cookie-store.ts';
-import type { ElementConnection } from './element-connection.ts';
+import { ControlChannel } from '../control-channel.ts';
+import { CookieStore } from '../cookies/cookie-store.ts';
+import type { ElementConnection } from '../search/element-connection.ts';
 import { ElementLink } from './element-link.ts';
-import type { ElementSearch } from './element-search.ts';
-import type { SessionHandler } from './session-handler.ts';
-import { helloFor, isRejection, logWrongPool, noticesOf } from './session-notices.ts';
-import type { SessionEngineOptions } from './session-options.ts';
+import type { ElementSearch } from '../search/element-search.ts';
+import type { SessionHandler } from '../session-handler.ts';
+import { helloFor, isRejection, logWrongPool, noticesOf } from '../session-notices.ts';
+import type { SessionEngineOptions } from '../session-options.ts';
 
 export interface SessionControlOwner extends Pick<SessionHandler, 'onCookie' | 'onCookieRejected'> {
   isClosing(): boolean;
