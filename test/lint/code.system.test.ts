@@ -27,6 +27,7 @@ const plants = [
   ['no-polling-loop', 'test/loop.system.test.ts', 'while (isBusy) sleep(5);'],
   ['no-real-duration', 'packages/core/test/duration.test.ts', 'expect(performance.now() - startMs);'],
   ['max-lines', 'packages/cli/src/long-file.ts', statements(401)],
+  ['max-lines', 'packages/transport/src/tcp/tcp-association.ts', statements(601)],
   ['max-lines-per-function', 'packages/cli/src/long-function.ts', `function long() {\n${statements(69)}}`],
   // These show that the standard rules reach each kind of file.
   ['no-floating-promises', 'test/promise.test.ts', 'Promise.resolve();'],

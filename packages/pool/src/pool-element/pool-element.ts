@@ -1,4 +1,3 @@
-// Longer than most files, because it is one public class, and the order of its joining, draining and leaving has to be read in one place.
 import { EventEmitter } from 'node:events';
 import { CookieHistory, SharedPlaces } from '@rserpool/core';
 import type {

@@ -1,4 +1,3 @@
-// Longer than most files, because it is one public class with its options, whose comments are the API reference.
 import { EventEmitter } from 'node:events';
 import { asapCodec, policyDefinitions, PolicyRegistry, PoolUserEngine } from '@rserpool/core';
 import type {

@@ -1,4 +1,3 @@
-// Longer than most files, because it is one state machine: each way to begin again has to reset the same fields.
 import { writeAbort } from '../chunks/abort.ts';
 import type { AbortChunk } from '../chunks/abort.ts';
 import { cookieEchoSizeBytes, writeCookieEcho } from '../chunks/cookie-echo.ts';

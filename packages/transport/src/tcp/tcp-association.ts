@@ -1,4 +1,3 @@
-// Longer than most files, because it is one state machine: every frame and every way to end depends on its phase.
 import type { Socket } from 'node:net';
 import { checkMessage } from '@rserpool/core';
 import type { Association, AssociationHandler, DownReason, Message } from '@rserpool/core';

@@ -1,4 +1,3 @@
-// Longer than most files, because it is one state machine: what a failover keeps can only be checked in one place.
 import { asapMessages } from '@rserpool/wire';
 import { PayloadProtocol, checkMessage } from '../../port/association.ts';
 import type { Message, NetworkPath } from '../../port/association.ts';
@@ -43,8 +42,6 @@ const elementFailures: readonly FailoverReason[] = ['lost', 'aborted', 'silent',
 /**
  * The pool user's side of a session with a pool. It uses one element at a time, and another one when that fails. A new
  * element first gets the last state cookie (RFC 5352 section 3.8).
- *
- * The file is long because every event has to be read together with the phase of the session.
  */
 export class SessionEngine {
   readonly #options: Required<SessionEngineOptions>;

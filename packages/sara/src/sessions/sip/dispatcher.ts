@@ -1,4 +1,3 @@
-// Longer than most files, because it is the one place that follows a message through RFC 3261 section 16.
 import { isFrom, isNumeric, isWebSocket } from '../address.ts';
 import type { SipAddress } from '../address.ts';
 import { callKey, callerOf, isGivenUp, isLiveCall, isOver, otherSide } from '../call.ts';
