@@ -27,6 +27,7 @@ export { BusyMap } from './structures/busy-map.ts';
 export type { BusyValues } from './structures/busy-map.ts';
 export { allocate, borrowUtf8, decodeUtf8, encodeUtf8 } from './structures/small-bytes.ts';
 export { CommitSessionEngine } from './session/commits/commit-session-engine.ts';
-export type { CommitSessionOptions } from './session/commits/commit-session-engine.ts';
+export { resealedCookie } from './session/cookies/resealed-cookie.ts';
+export type { CommitSessionOptions, SavedSession } from './session/commits/commit-session-engine.ts';
 export { ServedCommitSession } from './session/commits/served-commit-session.ts';
 export type { CommitParts, ServedCommitHandler } from './session/commits/served-commit-session.ts';

@@ -31,6 +31,23 @@ it.each<[SessionNotice, number, string]>([
     0x8051,
     '00000002 00000009 00000005 4563686f31000000',
   ],
+  [
+    {
+      type: 'hello',
+      poolHandle: pool,
+      elementId: 7,
+      wantsReceipts: true,
+      commits: true,
+      acceptsEmptyCommits: true,
+    },
+    0x8050,
+    '0000000b 00000007 00000005 4563686f31000000',
+  ],
+  [
+    { type: 'welcome', poolHandle: pool, elementId: 9, commits: true, resumable: true },
+    0x8051,
+    '00000012 00000009 00000005 4563686f31000000',
+  ],
   [{ type: 'closing-ack' }, 0x8053, ''],
   [{ type: 'closing-ack', discardsUnread: true }, 0x8053, '00000001'],
 ])('encodes and decodes %o', (notice, code, hex) => {

@@ -16,6 +16,8 @@ export interface ServedSessionOptions {
   readonly refusedCookie?: 'start-without-state' | 'reject';
   /** Shared by all sessions of the element; refuses cookies that are older than the last one. Default: none. */
   readonly history?: CookieHistory;
+  /** With commits: tells users that they can resume from any earlier cookie, so do not set `history` too. Default: false. */
+  readonly resumable?: boolean;
   /**
    * Elements for a failover, best first, sent when the session starts (RFC 5352 section 3.9). Default: no business
    * card. RSPLIB ignores it.

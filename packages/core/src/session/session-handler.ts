@@ -59,12 +59,21 @@ export type SessionEnd =
   /** No element was found before the deadline: the reason of the last attempt. */
   | SelectionFailure;
 
+/** A place in the application's own source of messages, such as a line number or the offset in a queue. */
+export type SessionPosition = number | string;
+
+/** A message that the application has sent. */
+export interface PositionedMessage extends Message {
+  /** With `commits`: the option `position` of `send`. Absent if the message had none. */
+  readonly position?: SessionPosition;
+}
+
 /** The end of a session. */
 export interface SessionClosed {
   /** Why it ended. */
   readonly code: SessionEnd;
   /** Messages that were accepted for sending but not delivered, as far as the session knows; oldest first. */
-  readonly undelivered: readonly Message[];
+  readonly undelivered: readonly PositionedMessage[];
   /** The number of further undelivered messages, which the session no longer has. Absent if there are none. */
   readonly lostCount?: number;
 }

@@ -57,7 +57,8 @@ export interface SessionEngineOptions {
   readonly resend?: boolean;
   /**
    * A message or request is given up when this many servers in a row have failed before they acknowledged or answered it, since it may be
-   * what crashes them. Servers that reject the session or close it gracefully do not count. Default: 5.
+   * what crashes them. Lost connections and timeouts count too, but not servers that reject the session or close it gracefully. With
+   * `commits`, the whole session ends then, even if the message was a request; `save` still returns its token. Default: 5.
    */
   readonly maxDeliveryAttempts?: number;
   /** False: the session neither names its pool nor asks for receipts, like a user that implements only the RFCs. Default: true. */

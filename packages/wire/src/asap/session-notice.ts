@@ -20,6 +20,8 @@ export interface SessionHello {
   readonly commits?: true;
   /** With `commits`: the user echoes a cookie after the Welcome. */
   readonly hasCookie?: true;
+  /** With `commits`: the user accepts a Commit of no messages, which confirms its cookie or replaces it by one with another key. */
+  readonly acceptsEmptyCommits?: true;
 }
 
 /** The pool element names its pool and itself. */
@@ -29,6 +31,8 @@ export interface SessionWelcome {
   readonly elementId: number;
   /** The element commits messages, and serves only users that ask for that. */
   readonly commits?: true;
+  /** With `commits`: the element also accepts earlier cookies of a session, and confirms each restored one with an empty Commit. */
+  readonly resumable?: true;
 }
 
 const receiptStatuses = ['open', 'closing', 'closed', 'failed'] as const;
@@ -55,6 +59,8 @@ const causeCodes = { hello: 0x8050, welcome: 0x8051, receipt: 0x8052, 'closing-a
 const wantsReceiptsFlag = 1;
 const commitsFlag = 2;
 const hasCookieFlag = 4;
+const acceptsEmptyCommitsFlag = 8;
+const resumableFlag = 16;
 const discardsUnreadFlag = 1;
 const readCountBytes = 12;
 
@@ -78,9 +84,12 @@ export function causeOfNotice(notice: SessionNotice): ErrorCause {
 
 function greetingFlags(notice: SessionHello | SessionWelcome): number {
   const shared = notice.commits === true ? commitsFlag : 0;
-  if (notice.type === 'welcome') return shared;
+  if (notice.type === 'welcome') return shared | (notice.resumable === true ? resumableFlag : 0);
   return (
-    shared | (notice.wantsReceipts ? wantsReceiptsFlag : 0) | (notice.hasCookie === true ? hasCookieFlag : 0)
+    shared |
+    (notice.wantsReceipts ? wantsReceiptsFlag : 0) |
+    (notice.hasCookie === true ? hasCookieFlag : 0) |
+    (notice.acceptsEmptyCommits === true ? acceptsEmptyCommitsFlag : 0)
   );
 }
 
@@ -99,11 +108,18 @@ function readNotice(code: number, reader: ByteReader): SessionNotice | undefined
         type: 'hello',
         wantsReceipts: (flags & wantsReceiptsFlag) !== 0,
         ...((flags & hasCookieFlag) !== 0 && { hasCookie: true }),
+        ...((flags & acceptsEmptyCommitsFlag) !== 0 && { acceptsEmptyCommits: true }),
         ...readGreeting(flags, reader),
       };
     }
-    case causeCodes.welcome:
-      return { type: 'welcome', ...readGreeting(reader.u32(), reader) };
+    case causeCodes.welcome: {
+      const flags = reader.u32();
+      return {
+        type: 'welcome',
+        ...((flags & resumableFlag) !== 0 && { resumable: true }),
+        ...readGreeting(flags, reader),
+      };
+    }
     case causeCodes.receipt:
       return readReceipt(reader);
     case causeCodes['closing-ack']: {

@@ -10,15 +10,23 @@ interface Consequences {
   readonly isReported: boolean;
 }
 
+interface Timeouts {
+  readonly commitTimeoutMs: number;
+  readonly silenceTimeoutMs: number;
+}
+
 export const consequencesOf: Readonly<Record<LinkEnd, Consequences>> = {
   lost: { reason: 'lost', isFailure: true, isReported: true },
   aborted: { reason: 'aborted', isFailure: true, isReported: true },
+  failed: { reason: 'aborted', isFailure: true, isReported: true },
   silent: { reason: 'silent', isFailure: true, isReported: true },
   'commit-timeout': { reason: 'silent', isFailure: true, isReported: false },
   misbehaved: { reason: 'misbehaved', isFailure: true, isReported: false },
   closed: { reason: 'closed', isFailure: false, isReported: false },
   requested: { reason: 'requested', isFailure: false, isReported: false },
   rejected: { reason: 'rejected', isFailure: false, isReported: false },
+  'state-refused': { reason: 'rejected', isFailure: false, isReported: false },
+  'not-resumable': { reason: 'rejected', isFailure: false, isReported: false },
   'no-commits': { reason: 'rejected', isFailure: false, isReported: false },
   'no-welcome': { reason: 'silent', isFailure: false, isReported: false },
   'wrong-pool': { reason: 'rejected', isFailure: false, isReported: true },
@@ -29,11 +37,19 @@ export const commitProblems = {
   notAgreed:
     "the last server has not agreed to 'commits'; set 'commits: true' in PoolElement.register at all servers of the pool, or open the session without it (RSPLIB and releases before 0.7 have no commits); if the pool serves RPC, use 'connect' instead of 'openSession'",
   noWelcome:
-    "the last server is silent, and has not agreed to 'commits'; it is either blocked, or runs RSPLIB or a release before 0.7, which need a session without that option",
+    "the last server is silent, and has not agreed to 'commits' so far; it may be busy or blocked. If this persists, it may run RSPLIB or a release before 0.7, which need a session without that option",
+  slowServer:
+    'the last server has accepted the connection, but has not answered so far; it may be busy, blocked or cut off',
+  notResumable:
+    "the last server does not resume sessions from tokens; set 'resumable: true' in PoolElement.register at all servers of the pool (releases before 0.8 lack that option)",
+  stateRefused:
+    "a server has refused the session's state, which may be older than 'maxAgeMs', or need a state key that the server lacks; that server's log has the reason ('state cookie refused')",
+  aborted:
+    "the last connection was aborted or reset; 'serve' may have aborted the session, the server may have stopped, or the network has dropped the connection",
   closedEarly:
     "the last server closed the session without committing a message; unless it was draining, check that 'serve' calls session.commit before it closes",
   timeout: (timeoutMs: number): string =>
-    `the server has committed no message for ${timeoutMs} ms; 'serve' must pass every message to session.commit, including the last batch after its loop. If a batch is slow or large, raise 'commitTimeoutMs' or 'maxQueuedBytes'`,
+    `the server has committed no message for ${timeoutMs} ms; 'serve' must pass every message to session.commit, including the last batch after its loop. If a batch is slow or large, or 'serve' waits for a database, raise 'commitTimeoutMs' or 'maxQueuedBytes'`,
   unreadReplies: (timeoutMs: number): string =>
     `commits have waited behind unread replies for ${timeoutMs} ms; read the session with 'for await' while you send, or commit without a reply`,
 } as const;
@@ -42,7 +58,19 @@ export const commitProblems = {
 export const greetingProblems: Readonly<Partial<Record<LinkEnd, string>>> = {
   'no-commits': commitProblems.notAgreed,
   'no-welcome': commitProblems.noWelcome,
+  'not-resumable': commitProblems.notResumable,
+  'state-refused': commitProblems.stateRefused,
   rejected: "the last server was full or draining; add servers, or raise their 'maxSessions'",
+};
+
+/** Why a server that had agreed has sent the session away. The search cannot know this, and would only say that it finds no server. */
+export const departureProblems: Readonly<Partial<Record<LinkEnd, string>>> = {
+  failed:
+    "'serve' has thrown at the last server, so check that server's log; if this began with a deploy, it may be unable to read the format of the session's state",
+  aborted: commitProblems.aborted,
+  'state-refused': commitProblems.stateRefused,
+  rejected:
+    "the last server has rejected the session, because it was full or draining, or 'serve' has called session.reject",
 };
 
 /** Counts the servers in a row that have failed with the same oldest uncommitted message. */
@@ -58,14 +86,18 @@ export class CommitFailures {
   }
 
   /** Why the session gives up. */
-  explain(lastEnd: LinkEnd, commitTimeoutMs: number): string {
+  explain(lastEnd: LinkEnd, { commitTimeoutMs, silenceTimeoutMs }: Timeouts): string {
+    const commitOnTime =
+      "Each such end counts until the oldest message is committed, so let 'serve' commit on time, as session.batches does";
     const causes: Partial<Record<LinkEnd, string>> = {
       'commit-timeout': commitProblems.timeout(commitTimeoutMs),
-      aborted:
-        "'serve' has thrown or aborted, so check the servers' logs. Retry temporary errors inside 'serve'. To skip a bad message that can never succeed, commit it",
+      failed:
+        "'serve' has thrown, so check the servers' logs. Retry temporary errors inside 'serve'. To skip a bad message that can never succeed, commit it",
+      aborted: `${commitProblems.aborted}. ${commitOnTime}`,
+      lost: `the last connection was lost; the network has dropped it, or the server's process or machine has stopped. ${commitOnTime}`,
+      silent: `the last server was silent for ${silenceTimeoutMs} ms (silenceTimeoutMs); 'serve' may have waited for a database or for a full batch, or the server was blocked or cut off. Raise that option above the longest such wait, or remove it`,
     };
-    const cause =
-      causes[lastEnd] ?? `the last server failed (${lastEnd}); check the servers' logs for crashes`;
+    const cause = causes[lastEnd] ?? 'the last server broke the protocol of commits';
     return `${this.#count} attempts in a row ended without a commit (maxDeliveryAttempts); ${cause}`;
   }
 }

@@ -1,4 +1,4 @@
-import { asapMessages } from '@rserpool/wire';
+import { CauseCode, asapMessages } from '@rserpool/wire';
 import type {
   AsapError,
   AsapMessage,
@@ -32,12 +32,26 @@ export type LinkEnd =
   | 'wrong-pool'
   /** The server has not agreed to commits. */
   | 'no-commits'
-  /** The server has not answered the Hello in time. */
+  /** The server has not answered the Hello, or the cookie of a token, in time. */
   | 'no-welcome'
+  /** The server has reported an exception of its application. */
+  | 'failed'
+  /** The server has not accepted the cookie. */
+  | 'state-refused'
+  /** The session comes from a token, and the server does not resume such sessions. */
+  | 'not-resumable'
   | 'commit-timeout';
 
+/** What a link tells its server before any message. */
+export interface LinkStart {
+  readonly hello: SessionHello;
+  readonly cookie: Uint8Array | undefined;
+  /** Whether the session comes from a token that no server has accepted yet. */
+  readonly isResuming: boolean;
+}
+
 export interface CommitLinkOwner {
-  /** The server has agreed to commits, so it can get the cookie and messages. */
+  /** The server has agreed to commits, and was sent the cookie, so it can get messages. */
   onAgreed(): void;
   onCommit(commit: Commit): void;
   /** A message that belongs to no commit. */
@@ -53,6 +67,8 @@ export interface CommitLinkOwner {
 type State =
   /** The client waits for the server's Welcome. */
   | { readonly name: 'greeting' }
+  /** The client waits for the empty commit that confirms the cookie of a token. */
+  | { readonly name: 'resuming' }
   | { readonly name: 'open' }
   /** One side has ended the client's messages. Commits still count. */
   | { readonly name: 'half-closed' }
@@ -66,10 +82,10 @@ export class CommitLink implements AssociationHandler {
   /** Undefined until the server has agreed to commits. */
   agreedAtMs: number | undefined;
   readonly #options: Required<SessionEngineOptions>;
-  readonly #hello: SessionHello;
+  readonly #start: LinkStart;
   readonly #owner: CommitLinkOwner;
   readonly #control: ControlChannel;
-  /** Limits the wait for the Welcome, and later for the close that follows the server's final receipt. */
+  /** Limits the wait for the Welcome, then for the confirmation of a token, and later for the close that follows the server's final receipt. */
   #timer: Timer;
   #state: State = { name: 'greeting' };
   /** The commit whose cookie or reply is still to come. */
@@ -79,14 +95,14 @@ export class CommitLink implements AssociationHandler {
 
   constructor(
     connection: ElementConnection,
-    hello: SessionHello,
+    start: LinkStart,
     options: Required<SessionEngineOptions>,
     owner: CommitLinkOwner,
   ) {
     this.element = connection.element;
     this.association = connection.association;
     this.#options = options;
-    this.#hello = hello;
+    this.#start = start;
     this.#owner = owner;
     const controlHandler = {
       onControlMessage: (message: AsapMessage) => this.#onControlMessage(message),
@@ -99,7 +115,7 @@ export class CommitLink implements AssociationHandler {
     this.#control = new ControlChannel(this.association, controlHandler, options);
     this.#timer = options.host.setTimer(options.connectTimeoutMs, () => this.leave('no-welcome'));
     connection.moveTo(this);
-    if (this.element.transport.use === 'data-control') this.#control.send(noticeMessage(hello));
+    if (this.element.transport.use === 'data-control') this.#control.send(noticeMessage(start.hello));
     else this.leave('no-commits');
   }
 
@@ -124,10 +140,6 @@ export class CommitLink implements AssociationHandler {
 
   get canSend(): boolean {
     return this.#state.name === 'open' && !this.#isCongested;
-  }
-
-  echoCookie(cookie: Uint8Array): void {
-    this.#control.send({ type: 'cookie-echo', cookie });
   }
 
   send(message: Message): void {
@@ -205,32 +217,57 @@ export class CommitLink implements AssociationHandler {
 
   #onError(message: AsapError): void {
     const notice = noticeOf(message);
-    if (isRejection(message)) this.leave('rejected');
+    if (isRejection(message)) this.#onRejection(message);
     else if (this.#isGreeting && notice?.type === 'welcome') this.#onWelcome(notice);
-    else if (this.#isGreeting && notice?.type === 'receipt') this.leave('rejected');
+    else if (this.agreedAtMs === undefined && notice?.type === 'receipt') this.leave('rejected');
     else if (this.#isGreeting || this.#partial !== undefined) this.#onUnexpected();
     else if (notice?.type === 'commit') this.#collect(notice);
     else if (notice?.type === 'receipt') this.#onReceipt(notice);
     else this.#onUnexpected();
   }
 
+  #onRejection({ causes }: AsapError): void {
+    const isAboutCookie =
+      !this.#isGreeting && causes.some(({ code }) => code === CauseCode.securityRejection);
+    this.leave(isAboutCookie ? 'state-refused' : 'rejected');
+  }
+
   #onWelcome(welcome: SessionWelcome): void {
     const { host, poolHandle } = this.#options;
+    const { hello, isResuming } = this.#start;
     this.#timer.cancel();
-    if (!isWantedElement(this.#hello, welcome)) {
+    if (!isWantedElement(hello, welcome)) {
       logWrongPool(host, poolHandle, this.element.elementId, welcome);
       this.leave('wrong-pool');
-    } else if (welcome.commits === true) {
-      this.#state = { name: 'open' };
-      this.agreedAtMs = host.nowMs();
-      this.#owner.onAgreed();
-    } else this.leave('no-commits');
+    } else if (welcome.commits !== true) this.leave('no-commits');
+    else if (isResuming && welcome.resumable !== true) this.leave('not-resumable');
+    else this.#echoCookie();
+  }
+
+  #echoCookie(): void {
+    const { host, connectTimeoutMs } = this.#options;
+    const { cookie, isResuming } = this.#start;
+    if (cookie !== undefined) this.#control.send({ type: 'cookie-echo', cookie });
+    if (isResuming && cookie !== undefined) {
+      this.#state = { name: 'resuming' };
+      this.#timer = host.setTimer(connectTimeoutMs, () => this.leave('no-welcome'));
+    } else this.#agree();
+  }
+
+  #agree(): void {
+    this.#timer.cancel();
+    this.#state = { name: 'open' };
+    this.agreedAtMs = this.#options.host.nowMs();
+    this.#owner.onAgreed();
   }
 
   #collect(notice: SessionCommit, cookie?: Uint8Array, reply?: Message): void {
     const lacksPart = (notice.hasCookie && cookie === undefined) || (notice.hasReply && reply === undefined);
     this.#partial = lacksPart ? { notice, cookie } : undefined;
-    if (!lacksPart) this.#owner.onCommit({ count: notice.count, cookie, reply });
+    if (lacksPart) return;
+    this.#owner.onCommit({ count: notice.count, cookie, reply });
+    // The owner has left unless the commit was empty, since no message was sent yet.
+    if (this.#state.name === 'resuming') this.#agree();
   }
 
   #onReceipt({ status }: SessionReceipt): void {
@@ -239,7 +276,7 @@ export class CommitLink implements AssociationHandler {
       this.#control.send(noticeMessage({ type: 'closing-ack' }));
     } else if (status !== 'open') {
       const { host, closeTimeoutMs } = this.#options;
-      this.#ignoreRest(status === 'failed' ? 'aborted' : 'closed');
+      this.#ignoreRest(status === 'failed' ? 'failed' : 'closed');
       this.#timer = host.setTimer(closeTimeoutMs, () => this.association.abort());
     }
   }

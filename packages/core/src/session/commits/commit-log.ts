@@ -3,9 +3,12 @@ import type { Message } from '../../port/association.ts';
 import { Outbox } from '../outbox.ts';
 import type { SessionRequest } from '../plain/request-queue.ts';
 import type { QueueLimits } from '../plain/sent-messages.ts';
+import type { PositionedMessage, SessionPosition } from '../session-handler.ts';
 
 /** The messages and requests that the client's state does not include yet, in the order in which the application sent them. */
 export class CommitLog {
+  /** Of the last committed message that had one. */
+  position: SessionPosition | undefined;
   readonly #limits: QueueLimits;
   /** The oldest messages, which the current server has been sent. */
   readonly #sent = new Outbox(Infinity, Infinity);
@@ -63,6 +66,7 @@ export class CommitLog {
   commit(count: number): (SessionRequest | undefined)[] {
     const requests = [];
     for (let message; requests.length < count && (message = this.#sent.shift()) !== undefined;) {
+      this.position = (message as PositionedMessage).position ?? this.position;
       requests.push(this.#requests.get(message));
       this.#requests.delete(message);
     }
@@ -90,7 +94,7 @@ export class CommitLog {
   }
 
   /** Empties the log. @returns its messages without the requests, whose callers get an error instead */
-  takeUndelivered(): Message[] {
+  takeUndelivered(): PositionedMessage[] {
     this.rewind();
     const messages = this.#unsent.takeAll().filter((message) => !this.#requests.has(message));
     this.#requests.clear();

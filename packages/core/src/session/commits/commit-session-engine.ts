@@ -1,5 +1,6 @@
 import type { Message, NetworkPath, ProgressDirection } from '../../port/association.ts';
 import type { Timer } from '../../port/host.ts';
+import { TransportError } from '../../port/transport-error.ts';
 import { CloseWatchdog } from '../close-watchdog.ts';
 import { CookieStore } from '../cookies/cookie-store.ts';
 import type { ElementConnection } from '../search/element-connection.ts';
@@ -7,27 +8,46 @@ import { ElementSearch } from '../search/element-search.ts';
 import type { SessionRequest } from '../plain/request-queue.ts';
 import type {
   FailoverStarted,
+  PositionedMessage,
   SendResult,
   SessionEnd,
   SessionHandler,
+  SessionPosition,
   SessionState,
 } from '../session-handler.ts';
 import { helloFor } from '../session-notices.ts';
 import { sessionDefaults } from '../session-options.ts';
 import type { SessionEngineOptions } from '../session-options.ts';
 import { SilenceWatchdog, bulkBytes } from '../silence-watchdog.ts';
-import { CommitFailures, commitProblems, consequencesOf, greetingProblems } from './commit-failures.ts';
+import {
+  CommitFailures,
+  commitProblems,
+  consequencesOf,
+  departureProblems,
+  greetingProblems,
+} from './commit-failures.ts';
 import { CommitLink } from './commit-link.ts';
 import type { Commit, LinkEnd } from './commit-link.ts';
 import { CommitLog } from './commit-log.ts';
 import { checkCommitMessage } from './commit-message.ts';
 
+/** All that a session needs to continue in another process. */
+export interface SavedSession {
+  /** Undefined if no commit has had a state. */
+  readonly cookie: Uint8Array | undefined;
+  /** Of the last committed message that had one. */
+  readonly position: SessionPosition | undefined;
+}
+
 export interface CommitSessionOptions extends SessionEngineOptions {
+  /** Continues a saved session. It opens only when a resumable server has accepted the cookie. */
+  readonly saved?: SavedSession | undefined;
   /** How long `send` and `close` wait for a commit, and `close` for a server. */
   readonly commitTimeoutMs?: number;
 }
 
 const commitDefaults = {
+  saved: undefined,
   commitTimeoutMs: 30_000,
   maxQueuedMessages: Infinity,
   maxQueuedBytes: 16 * 1024 * 1024,
@@ -48,9 +68,9 @@ type Phase =
 /**
  * The client's side of a session with commits.
  *
- * Invariant: the cookie includes exactly the messages that have left the log by a commit. Both change in one step, and only for a commit of
- * the current server. Each new server gets the cookie and then the whole log. So no timeout affects the state; timeouts only decide when to
- * try another server, and when to give up.
+ * Invariant: the cookie includes exactly the messages that have left the log by a commit. Both change in one step, together with the
+ * position, and only for a commit of the current server. Each new server gets the cookie and then the whole log. So no timeout affects the
+ * state; timeouts only decide when to try another server, and when to give up.
  */
 export class CommitSessionEngine {
   readonly cookie: CookieStore;
@@ -71,18 +91,29 @@ export class CommitSessionEngine {
   #link: CommitLink | undefined;
   #failover: { readonly event: FailoverStarted; readonly noticedAtMs: number } | undefined;
   #problem: string | undefined;
+  /** How the session lost its server. Undefined once it has the next one. */
+  #departure: LinkEnd | undefined;
+  /** True from the start with a saved session until a server has accepted that. */
+  #isResuming: boolean;
+  /** Whether a server has refused the cookie since the last commit or the resumption. */
+  #wasStateRefused = false;
   #hasLinkCommitted = false;
   #awaitsReply = false;
   #isPaused = false;
   #isSenderWaiting = false;
   readonly #counts = { failovers: 0, messagesSent: 0, bytesSent: 0, messagesReceived: 0, bytesReceived: 0 };
 
+  /** @throws TransportError invalid-argument if the saved cookie is too large */
   constructor(options: CommitSessionOptions, handler: SessionHandler) {
     this.#options = Object.assign({}, sessionDefaults, commitDefaults, options);
     this.#handler = handler;
-    const { host, maxCookieBytes, silenceTimeoutMs, commitTimeoutMs } = this.#options;
+    const { host, maxCookieBytes, silenceTimeoutMs, commitTimeoutMs, saved } = this.#options;
     this.cookie = new CookieStore(host, maxCookieBytes);
     this.#log = new CommitLog(this.#options);
+    this.#log.position = saved?.position;
+    this.#isResuming = saved !== undefined;
+    if (saved?.cookie !== undefined && !this.cookie.store(saved.cookie))
+      throw new TransportError('invalid-argument', `the saved cookie has more than ${maxCookieBytes} bytes`);
     this.#search = new ElementSearch(this.#options, {
       onFound: (connection) => this.#onFound(connection),
       onGivenUp: (reason) => this.#giveUp(reason),
@@ -97,8 +128,28 @@ export class CommitSessionEngine {
 
   /** Why the session makes no progress or has given up, if the cause has to do with commits. */
   get problem(): string | undefined {
+    if (this.isSavedStateRefused) return commitProblems.stateRefused;
     const greetingEnd = this.#link?.greetingEnd;
-    return this.#problem ?? (greetingEnd && greetingProblems[greetingEnd]);
+    return this.#problem ?? (greetingEnd && this.#greetingProblem(greetingEnd));
+  }
+
+  /** Why the session is looking for a server, if its last one has sent it away. */
+  get departureProblem(): string | undefined {
+    return this.#departure && departureProblems[this.#departure];
+  }
+
+  /** Whether a server has refused the cookie of the saved session, and none has accepted it yet. */
+  get isSavedStateRefused(): boolean {
+    return this.#isResuming && this.#wasStateRefused;
+  }
+
+  get position(): SessionPosition | undefined {
+    return this.#log.position;
+  }
+
+  /** Consistent at any moment, also in callbacks and after the end. Do not write into the cookie. */
+  get saved(): SavedSession {
+    return { cookie: this.cookie.cookie, position: this.#log.position };
   }
 
   /** All uncommitted messages count as queued. */
@@ -134,7 +185,7 @@ export class CommitSessionEngine {
   }
 
   /** @returns 'refused' only after `close` or the end @throws TransportError for an invalid message */
-  send(message: Message): SendResult {
+  send(message: PositionedMessage): SendResult {
     checkCommitMessage(message, this.#options.maxMessageBytes);
     if (!this.#acceptsMessages) return 'refused';
     this.#log.add(message);
@@ -210,12 +261,15 @@ export class CommitSessionEngine {
     const { selector, poolHandle } = this.#options;
     const { elementId } = connection.element;
     const onDisconnected = this.#search.noteConnection(connection);
+    const { cookie } = this.cookie;
     const hello = {
       ...helloFor(poolHandle, elementId, this.#search.preferred),
       commits: true,
-      ...(this.cookie.state !== undefined && { hasCookie: true as const }),
+      acceptsEmptyCommits: true,
+      ...(cookie !== undefined && { hasCookie: true as const }),
     } as const;
-    const link: CommitLink = new CommitLink(connection, hello, this.#options, {
+    const start = { hello, cookie, isResuming: this.#isResuming };
+    const link: CommitLink = new CommitLink(connection, start, this.#options, {
       onAgreed: () => this.#onAgreed(link),
       onCommit: (commit) => this.#onCommit(link, commit),
       onMessage: (message) => this.#onMessage(message),
@@ -237,19 +291,25 @@ export class CommitSessionEngine {
     this.#backupTimer?.cancel();
     this.#problem = undefined;
     this.#hasLinkCommitted = false;
-    const { cookie } = this.cookie;
-    if (cookie !== undefined) link.echoCookie(cookie);
+    this.#departure = undefined;
+    if (this.#isResuming) this.#wasStateRefused = false;
+    this.#isResuming = false;
+    const cookieEchoed = this.cookie.state !== undefined;
     if (this.#isPaused) link.association.pause();
     this.#advance();
     if (this.#failover === undefined) this.#handler.onOpen(link.element);
     else {
       const { event, noticedAtMs } = this.#failover;
       const tookMs = this.#options.host.nowMs() - noticedAtMs;
-      this.#handler.onResumed({ ...event, to: link.element, tookMs, cookieEchoed: cookie !== undefined });
+      this.#handler.onResumed({ ...event, to: link.element, tookMs, cookieEchoed });
     }
   }
 
   #onCommit(link: CommitLink, { count, cookie, reply }: Commit): void {
+    if (count === 0 && reply === undefined) {
+      this.#onEmptyCommit(link, cookie);
+      return;
+    }
     if (count > this.#log.countBeforeWithdrawn) {
       link.leave('requested');
       return;
@@ -261,6 +321,7 @@ export class CommitSessionEngine {
     }
     const requests = this.#log.commit(count);
     this.#hasLinkCommitted = true;
+    this.#wasStateRefused = false;
     this.#renewSearch();
     this.#commitWatchdog.heard();
     this.#silenceWatchdog.heard();
@@ -274,6 +335,12 @@ export class CommitSessionEngine {
     if (cookie !== undefined) this.#handler.onCookie(cookie.length);
     this.#notifyWritable();
     this.#advance();
+  }
+
+  /** It confirms the cookie, or brings the same state under another key. That is no progress, so it affects no timer, count or event. */
+  #onEmptyCommit(link: CommitLink, cookie: Uint8Array | undefined): void {
+    const isValid = cookie === undefined ? this.cookie.state !== undefined : this.cookie.replace(cookie);
+    if (!isValid) link.leave('misbehaved');
   }
 
   #onMessage(message: Message): void {
@@ -323,21 +390,36 @@ export class CommitSessionEngine {
     const { isReported, reason } = consequencesOf[end];
     if (isReported) this.#search.reportFailure(link, reason);
     this.#search.avoid(link.element.elementId);
-    if (link.agreedAtMs === undefined) this.#problem = greetingProblems[end];
+    if (end === 'state-refused') this.#onStateRefused(link);
+    if (link.agreedAtMs === undefined) this.#problem = this.#greetingProblem(end);
     else this.#failOver(link, end, link.agreedAtMs);
     this.#notifyWritable();
     this.#advance();
     if (!this.#isOver) this.#search.start();
   }
 
+  /** A pool in which a server has agreed before has commits, so a silent server there is only slow. */
+  #greetingProblem(end: LinkEnd): string | undefined {
+    const isPoolKnown = this.#isResuming || this.#failover !== undefined;
+    return end === 'no-welcome' && isPoolKnown ? commitProblems.slowServer : greetingProblems[end];
+  }
+
+  #onStateRefused({ element: { elementId } }: CommitLink): void {
+    if (this.#wasStateRefused) return;
+    this.#wasStateRefused = true;
+    const limit = this.#isResuming ? 'timeoutMs' : 'deadlineMs';
+    const text = `${commitProblems.stateRefused}. The session keeps looking for a server that accepts it; '${limit}' limits that search`;
+    this.#options.host.log('warn', 'state refused', { text, elementId });
+  }
+
   #failOver({ element }: CommitLink, end: LinkEnd, agreedAtMs: number): void {
-    const { host, retryDelayMs, deadlineMs, maxDeliveryAttempts, commitTimeoutMs } = this.#options;
+    const { host, retryDelayMs, deadlineMs, maxDeliveryAttempts } = this.#options;
     const { reason, isFailure } = consequencesOf[end];
     this.#log.rewind();
     const { oldest } = this.#log;
     if (oldest !== undefined && isFailure) {
       if (this.#failures.add(oldest) >= maxDeliveryAttempts) {
-        this.#problem = this.#failures.explain(end, commitTimeoutMs);
+        this.#problem = this.#failures.explain(end, this.#options);
         this.#giveUp('no-element');
         return;
       }
@@ -351,6 +433,7 @@ export class CommitSessionEngine {
     // No messages are listed, because a listener that resent them would duplicate them.
     const event = { from: element, reason, undelivered: [], notResent: [] };
     this.#failover = { event, noticedAtMs: host.nowMs() };
+    this.#departure = end;
     this.#counts.failovers++;
     host.log('info', 'failover', { elementId: element.elementId, reason, uncommitted: this.#log.length });
     this.#handler.onFailover(event);

@@ -8,6 +8,7 @@ import { CloseWatchdog } from '../close-watchdog.ts';
 import { ControlChannel } from '../control-channel.ts';
 import { logRefusedCookie, openEchoedCookie } from '../cookies/echoed-cookie.ts';
 import { IssuedCookies, randomSessionId } from '../cookies/issued-cookies.ts';
+import { resealedCookie } from '../cookies/resealed-cookie.ts';
 import type { ServedSessionHandler } from '../served-session-handler.ts';
 import { servedSessionDefaults } from '../served-session-options.ts';
 import type { ServedSessionOptions, ServedSessionSettings } from '../served-session-options.ts';
@@ -23,6 +24,8 @@ export interface ServedCommitHandler extends Pick<
 > {
   /** The session has no state yet. Otherwise it begins with `onState` or `onStateRefused`. */
   onNewSession(): void;
+  /** The seal threw when the client's cookie was to get the current key. The client keeps the cookie that it has. */
+  onResealFailed?(thrown: unknown): void;
   /** The client is closing, and all its messages have arrived. It waits for their commits. */
   onMessagesEnded(): void;
   /** The client has all that was sent before `beginClose`. */
@@ -66,6 +69,9 @@ export class ServedCommitSession implements AssociationHandler {
   #closeWatchdog: CloseWatchdog | undefined;
   #state: State = 'greeting';
   #localEnd: LocalEnd | undefined;
+  /** The cookie that the client has after all commits so far. It is kept only if `reseal` may need it. */
+  #clientCookie: Uint8Array | undefined;
+  #acceptsEmptyCommits = false;
   #hasGreeted = false;
   #isCongested = false;
 
@@ -73,7 +79,7 @@ export class ServedCommitSession implements AssociationHandler {
     this.#association = association;
     this.#options = Object.assign({}, servedSessionDefaults, options);
     this.#handler = handler;
-    const { host, profile, poolHandle, elementId, seal, idleTimeoutMs } = this.#options;
+    const { host, profile, poolHandle, elementId, seal, idleTimeoutMs, resumable } = this.#options;
     this.#control = new ControlChannel(
       { remote: association.remote, send: (message) => this.#transmit(message) },
       {
@@ -89,7 +95,13 @@ export class ServedCommitSession implements AssociationHandler {
       this.close();
     });
     this.#idleWatchdog.start();
-    this.#welcome = { type: 'welcome', poolHandle, elementId, commits: true };
+    this.#welcome = {
+      type: 'welcome',
+      poolHandle,
+      elementId,
+      commits: true,
+      ...(resumable === true && { resumable }),
+    };
   }
 
   /** Undefined unless this side has begun to end the session. */
@@ -124,11 +136,15 @@ export class ServedCommitSession implements AssociationHandler {
     const cookie = state && this.#cookies.whole(state);
     if (state !== undefined && cookie === undefined) return 'too-large';
     if (this.hasEnded) return 'ended';
-    const flags = { hasCookie: cookie !== undefined, hasReply: reply !== undefined };
-    this.#control.send(commitNoticeMessage({ type: 'commit', count, ...flags }));
-    if (cookie !== undefined) this.#control.send({ type: 'cookie', cookie });
-    if (reply !== undefined) this.#transmit(reply);
+    this.#sendCommit(count, cookie, reply);
     return 'sent';
+  }
+
+  /** Call it when the sealing key has changed. If the client's cookie has another key, it gets the same state with the current one. */
+  reseal(): void {
+    if (this.hasEnded || this.#clientCookie === undefined) return;
+    const cookie = this.#resealed(this.#clientCookie);
+    if (cookie !== undefined) this.#sendCommit(0, cookie, undefined);
   }
 
   /** @throws WireEncodeError if it does not fit into a message */
@@ -235,6 +251,7 @@ export class ServedCommitSession implements AssociationHandler {
 
   #onHello(hello: SessionHello): void {
     this.#greet();
+    this.#acceptsEmptyCommits = hello.acceptsEmptyCommits === true;
     if (!isWantedElement(hello, this.#welcome)) {
       logWrongClient(this.#options.host, hello, this.#association.remote);
       this.reject();
@@ -271,7 +288,39 @@ export class ServedCommitSession implements AssociationHandler {
       return;
     }
     this.#cookies.continueAfter(opened.origin);
+    if (this.#acceptsEmptyCommits) this.#answerCookie(cookie);
     this.#handler.onState(opened.state, opened.origin);
+  }
+
+  /** Replaces a restored cookie that has an earlier key. A resumable server also confirms any other. */
+  #answerCookie(restored: Uint8Array): void {
+    this.#keepCookie(restored);
+    const cookie = this.#resealed(restored);
+    if (cookie !== undefined || this.#welcome.resumable === true) this.#sendCommit(0, cookie, undefined);
+  }
+
+  #resealed(cookie: Uint8Array): Uint8Array | undefined {
+    try {
+      return resealedCookie(cookie, this.#options.seal, this.#options.poolHandle);
+    } catch (thrown) {
+      // The client's cookie is still valid, so the session continues.
+      this.#handler.onResealFailed?.(thrown);
+      return undefined;
+    }
+  }
+
+  #keepCookie(cookie: Uint8Array): void {
+    if (this.#acceptsEmptyCommits && this.#options.seal.current !== undefined) this.#clientCookie = cookie;
+  }
+
+  #sendCommit(count: number, cookie: Uint8Array | undefined, reply: Message | undefined): void {
+    const flags = { hasCookie: cookie !== undefined, hasReply: reply !== undefined };
+    this.#control.send(commitNoticeMessage({ type: 'commit', count, ...flags }));
+    if (cookie !== undefined) {
+      this.#control.send({ type: 'cookie', cookie });
+      this.#keepCookie(cookie);
+    }
+    if (reply !== undefined) this.#transmit(reply);
   }
 
   #stopReceiving(state: 'half-closed' | 'ending'): void {

@@ -75,6 +75,8 @@ export type OpenedCookie =
 
 /** Converts the state of a session into a cookie and back (RFC 5352 section 3.8: a cookie should be signed and verified). */
 export interface CookieSeal {
+  /** The id of the key that seals new cookies. Undefined if there is no key, or if {@link current} has it. @internal */
+  readonly sealingKeyId?: number;
   /** The result is larger than {@link maxCookieBytes} if the state is too large. */
   seal(state: Uint8Array, poolHandle: PoolHandle, order: CookieOrder): Uint8Array;
   open(cookie: Uint8Array, poolHandle: PoolHandle): OpenedCookie;

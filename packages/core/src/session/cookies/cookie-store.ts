@@ -52,6 +52,14 @@ export class CookieStore {
     return true;
   }
 
+  /** As `store`, for the same state under another key, so its age stays. @returns false also if there is no cookie to replace */
+  replace(cookie: Uint8Array): boolean {
+    const storedAtMs = this.#storedAtMs;
+    if (this.#whole === undefined || !this.store(cookie)) return false;
+    this.#storedAtMs = storedAtMs;
+    return true;
+  }
+
   /**
    * Replaces the public part until the next cookie arrives (state derivation).
    * @returns false if the cookie is not in parts, or would be too large

@@ -16,7 +16,22 @@ export function openEchoedCookie(
   return opened;
 }
 
+const keyAdvice =
+  'check that all servers have the same state keys, and that none was removed while sessions or tokens needed it';
+
+const adviceOn: Readonly<Record<StateRefusal, string>> = {
+  malformed: `it is not a sealed cookie, so check that no server of the pool has 'plain' cookies, and that all have the same state keys`,
+  'unknown-version': 'a newer release has sealed it, so upgrade this server',
+  'unknown-key': keyAdvice,
+  forged: keyAdvice,
+  expired: "it is older than 'maxAgeMs', so raise that, or save the state more often",
+  stale:
+    "this server has seen a later state of that session; if clients resume from tokens, set 'resumable' at all servers",
+  late: 'it has arrived after messages of the session, but a client must send it first',
+  'too-large': 'it is larger than any cookie that this server issues',
+};
+
 export function logRefusedCookie(host: Host, reason: StateRefusal, peer: MessageTransport): void {
-  const text = `a client's state was not restored (${reason}); check that all servers have the same state keys, and that 'maxAgeMs' is long enough`;
+  const text = `a client's state was not restored (${reason}); ${adviceOn[reason]}`;
   host.log('warn', 'state cookie refused', { text, peer, reason });
 }

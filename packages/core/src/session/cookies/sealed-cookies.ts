@@ -68,8 +68,8 @@ export interface SealedCookiesOptions {
   readonly crypto: CookieCrypto;
   /**
    * The pool's state keys by their id from 0 to 255, each of at least 32 bytes. All servers of the pool need the same state keys. To rotate
-   * them, first give the new state key to all servers, then make it the `sealingKeyId`, and remove the old state key when its cookies have
-   * expired.
+   * them, first give the new state key to all servers, then make it the `sealingKeyId`, and remove the old state key when no session or
+   * stored token needs it any more. Cookies expire only with `maxAgeMs`.
    */
   readonly keys: ReadonlyMap<number, Uint8Array>;
   /** The id of the state key that seals new cookies. */
@@ -122,6 +122,11 @@ export class SealedCookies implements CookieSeal {
       );
     }
     this.#sealingKey = sealingKey;
+  }
+
+  /** @internal */
+  get sealingKeyId(): number {
+    return this.#options.sealingKeyId;
   }
 
   seal(state: Uint8Array, poolHandle: PoolHandle, order: CookieOrder): Uint8Array {

@@ -1,0 +1,34 @@
+import type { PoolHandle } from '@rserpool/wire';
+import { maxCookieBytes } from './cookie-seal.ts';
+import type { CookieLabel, CookieSeal } from './cookie-seal.ts';
+import { decodeHeader } from './sealed-cookie-format.ts';
+
+/**
+ * Seals a whole cookie's state again, with the current sealing key. The session, the sequence number and the date stay, so this does not
+ * extend `maxAgeMs`.
+ * @param cookie one that this server has issued or verified
+ * @returns undefined if the cookie already has that key, no longer opens, or would become too large
+ * @throws what the seal throws
+ */
+export function resealedCookie(
+  cookie: Uint8Array,
+  seal: CookieSeal,
+  pool: PoolHandle,
+): Uint8Array | undefined {
+  const current = seal.current?.() ?? seal;
+  const header = decodeHeader(cookie);
+  if (current.sealingKeyId === undefined || typeof header === 'string') return undefined;
+  // The id of a credential's key is one byte of a hash, so in one rotation of 256 the old and the new key have the same.
+  const hasCurrentId = header.keyId === current.sealingKeyId;
+  if (hasCurrentId && (current === seal || current.open(cookie, pool).ok)) return undefined;
+
+  const opened = seal.open(cookie, pool);
+  if (!opened.ok || opened.change !== undefined || opened.parts !== undefined) return undefined;
+  const label: CookieLabel = {
+    sessionId: header.sessionId,
+    sequence: header.sequence,
+    datedMs: header.issuedAtMs,
+  };
+  const resealed = current.seal(opened.state, pool, label);
+  return resealed.length <= maxCookieBytes ? resealed : undefined;
+}
