@@ -256,6 +256,11 @@ Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames} and \
     types: ['CommitOptions'],
   },
   {
+    heading: '### `batches`',
+    introduction: 'On a server, `session.batches(options)` takes these options.',
+    types: ['BatchOptions'],
+  },
+  {
     heading: '## `PoolUser`',
     introduction: `\`new PoolUser(options)\` takes the options of ${sharedBy('client')}, and has these members.`,
     types: ['PoolUser'],
@@ -267,7 +272,7 @@ Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames} and \
     introduction:
       '`user.openSession(pool, options)` takes these options. They do not apply to the sessions of `connect`.',
     types: ['SessionOptions'],
-    first: 'commits commitTimeoutMs timeoutMs waitForPool deadlineMs silenceTimeoutMs resend signal',
+    first: 'commits from commitTimeoutMs timeoutMs waitForPool deadlineMs silenceTimeoutMs resend signal',
   },
   {
     heading: '### `resolve`',
@@ -276,7 +281,8 @@ Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames} and \
   },
   {
     heading: '### `request`',
-    introduction: '`session.request(data, options)` takes these options. `session.send` takes the last two.',
+    introduction:
+      '`session.request(data, options)` takes these options. `session.send` takes all but the first two.',
     types: ['RequestOptions'],
     first: 'timeoutMs signal',
   },

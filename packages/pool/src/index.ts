@@ -13,6 +13,7 @@ export type {
 } from './pool-element/pool-element-options.ts';
 export { ServedSession } from './pool-element/served-session.ts';
 export type {
+  BatchOptions,
   CommitOptions,
   ServedSessionClosed,
   ServedSessionEndReason,
@@ -22,7 +23,7 @@ export { PoolUser } from './pool-user/pool-user.ts';
 export type { PoolUserEvents, PoolUserOptions, ResolveOptions } from './pool-user/pool-user.ts';
 export { Session } from './pool-user/session.ts';
 export type { SessionEvents } from './pool-user/session.ts';
-export type { RequestOptions, SessionOptions } from './pool-user/session-options.ts';
+export type { RequestOptions, SessionOptions, SessionSendOptions } from './pool-user/session-options.ts';
 export type { ApplicationMessage, SendOptions } from './messages/application-message.ts';
 export type { DeriveState } from './messages/state-parts.ts';
 
@@ -85,6 +86,8 @@ export type {
   SessionClosed,
   SessionElement,
   SessionEnd,
+  SessionPosition,
+  PositionedMessage,
   SessionState,
   StateParts,
   StateRefusal,

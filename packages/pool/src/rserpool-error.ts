@@ -19,6 +19,8 @@ export const ErrorCode = {
   registrationRejected: 'registration-rejected',
   /** The access file, a server or a registrar does not allow it. The message says what, and to whom. */
   accessDenied: 'access-denied',
+  /** The token of the option `from` is damaged or of another pool, or the servers refuse its state. */
+  stateRefused: 'state-refused',
   /** There was no reply within `timeoutMs`. */
   timeout: 'timeout',
   /** The caller's AbortSignal fired (its reason is the `cause`), or the session was aborted. */

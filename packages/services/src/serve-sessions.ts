@@ -5,7 +5,7 @@ import { PolicyReporter, consoleLog } from '@rserpool/pool/internal';
 /** Options of every service. */
 export type ServiceOptions = Omit<
   PoolElementOptions,
-  'pool' | 'serve' | 'maxSessions' | 'capacity' | 'commits'
+  'pool' | 'serve' | 'maxSessions' | 'capacity' | 'commits' | 'resumable'
 > & {
   /** Default: the pool that RSPLIB uses for this service. */
   readonly pool?: string;

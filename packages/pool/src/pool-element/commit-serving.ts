@@ -13,11 +13,21 @@ import type { Checks } from '../options/check-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { deferred } from '../waiting.ts';
 import type { Deferred } from '../waiting.ts';
+import { Batches } from './batches.ts';
 import { CommitOrder } from './commit-order.ts';
-import type { CommitOptions, ServedSessionClosed, ServedSessionEndReason } from './served-session-types.ts';
+import type {
+  BatchOptions,
+  CommitOptions,
+  ServedSessionClosed,
+  ServedSessionEndReason,
+} from './served-session-types.ts';
 import { endReasonOf } from './serving-mode.ts';
 import type { ServingMode, SessionParts } from './serving-mode.ts';
+import type { UncommittedCause } from './session-log.ts';
 import { yieldingReader } from './yielding-reader.ts';
+
+/** After `serve` has returned, other code may still start a loop or commit. The warning waits this long for that. */
+const abandonedAfterMs = 5_000;
 
 const commitChecks: Checks<CommitOptions> = {
   state: check('a Uint8Array, such as Buffer.from(JSON.stringify(state))', isBytes),
@@ -48,6 +58,14 @@ export class CommitServing implements ServingMode {
   #room: Deferred<void> | undefined;
   /** Runs while a close waits for `serve` to return. */
   #closeTimer: Timer | undefined;
+  /** Why this side has closed the session; undefined if it has not. */
+  #closeCause: Exclude<UncommittedCause, 'returned'> | undefined;
+  /** Whether `serve` was still running when the close was completed. */
+  #wasServeCutOff = false;
+  /** Runs while messages are uncommitted, and neither `serve` nor a loop runs. It stays set after its warning, which comes only once. */
+  #abandonedTimer: Timer | undefined;
+  /** Undefined until the application asks for batches. */
+  #batches: Batches | undefined;
 
   constructor(association: Association, session: SessionParts) {
     this.#session = session;
@@ -64,10 +82,12 @@ export class CommitServing implements ServingMode {
         session.restored.onRefused(reason);
       },
       onSealFailed: (thrown) => this.#fail(thrown, 'cookies threw'),
+      onResealFailed: (thrown) => session.log.write('error', 'cookies threw', formatThrown(thrown)),
       onMessage: (received) => {
         const message = applicationMessage(received);
         this.#order.onReceived(message);
         this.inbox.push(message);
+        if (!this.#isServing) this.#watchForAbandoned();
       },
       onMessagesEnded: () => {
         this.#endReason = 'closed';
@@ -101,10 +121,29 @@ export class CommitServing implements ServingMode {
 
   reader(): AsyncIterator<ApplicationMessage, undefined> {
     const { settings, events } = this.#session;
-    return yieldingReader(
-      settings.host,
-      this.inbox.reader(() => events.replay()),
-    );
+    const messages = this.inbox.reader(() => events.replay());
+    return yieldingReader(settings.host, {
+      ...messages,
+      return: () => {
+        const result = messages.return();
+        this.#watchForAbandoned();
+        return result;
+      },
+    });
+  }
+
+  batches(options: BatchOptions): AsyncIterable<ApplicationMessage[]> {
+    this.#batches ??= new Batches({
+      host: this.#session.settings.host,
+      reader: () => this.reader(),
+      // While the reason is 'closed', the application may rely on having got every message.
+      isCutOff: () => this.engine.hasEnded && this.#endReason !== undefined && this.#endReason !== 'closed',
+    });
+    return this.#batches.iterable(options);
+  }
+
+  reseal(): void {
+    this.engine.reseal();
   }
 
   onListenerFailed(thrown: unknown, listener: string): void {
@@ -155,6 +194,9 @@ export class CommitServing implements ServingMode {
 
   close(): Promise<ServedSessionClosed> {
     if (this.engine.hasEnded || this.engine.localEnd !== undefined) return this.#closed.promise;
+    const { isSick, isDraining } = this.#session.settings;
+    if (isSick?.() === true) this.#closeCause = 'sick';
+    else this.#closeCause = isDraining?.() === true ? 'drain' : 'close';
     this.engine.beginClose();
     const hasReadAll = this.#endReason === 'closed' && this.inbox.unreadCount === 0;
     if (!hasReadAll) this.#endLoop('closed-by-server');
@@ -164,7 +206,9 @@ export class CommitServing implements ServingMode {
   }
 
   finishClose(): void {
-    if (this.engine.localEnd === 'closed') this.engine.close();
+    if (this.engine.localEnd !== 'closed' || this.engine.hasEnded) return;
+    this.#wasServeCutOff = this.#isServing;
+    this.engine.close();
   }
 
   abort(): void {
@@ -178,6 +222,16 @@ export class CommitServing implements ServingMode {
 
   get #readCount(): number {
     return this.inbox.readCount - this.#droppedCount;
+  }
+
+  get #isUnattended(): boolean {
+    return !this.#isServing && !this.inbox.hasOpenLoop && this.#batches?.hasOpenLoop !== true;
+  }
+
+  get #uncommittedCause(): UncommittedCause {
+    const hasReturnedInTime = !this.#wasServeCutOff && !this.#isServing;
+    if (hasReturnedInTime && this.#closeCause !== 'sick') return 'returned';
+    return this.#closeCause ?? 'close';
   }
 
   #begin(): void {
@@ -197,6 +251,23 @@ export class CommitServing implements ServingMode {
     }
     this.#isServing = false;
     this.finishClose();
+    this.#watchForAbandoned();
+  }
+
+  /** Warns if `serve` has returned, for example from a `catch` around its loop, and nothing else takes care of the messages. */
+  #watchForAbandoned(): void {
+    if (!this.#isUnattended || this.#abandonedTimer !== undefined || this.engine.hasEnded) return;
+    const committedCount = this.#committedCount;
+    const waitingCount = (): number => this.#readCount + this.inbox.unreadCount - committedCount;
+    if (waitingCount() === 0) return;
+    this.#abandonedTimer = this.#session.settings.host.setTimer(abandonedAfterMs, () => {
+      if (this.#isUnattended && this.#committedCount === committedCount && !this.engine.hasEnded) {
+        this.#session.log.serveHasReturned(waitingCount());
+        return;
+      }
+      this.#abandonedTimer = undefined;
+      this.#watchForAbandoned();
+    });
   }
 
   #sendCommit(count: number, { state, reply }: CommitParts): void {
@@ -261,9 +332,14 @@ export class CommitServing implements ServingMode {
     const undelivered = [...unacknowledged, ...this.#unsent.splice(0)];
     // After a failure, uncommitted messages are normal.
     const hasReturned = localEnd === undefined && !this.#isServing;
-    if (hasReturned || localEnd === 'closed') log.messagesNotCommitted(uncommittedCount);
+    if (hasReturned || localEnd === 'closed')
+      log.messagesNotCommitted(
+        uncommittedCount - (this.#batches?.withheldCount ?? 0),
+        this.#uncommittedCause,
+      );
     log.messagesNotDelivered('info', undelivered.length, reason);
     this.#closeTimer?.cancel();
+    this.#abandonedTimer?.cancel();
     this.#endLoop(reason);
     this.#releaseSenders();
     this.#closed.resolve({ reason, undelivered });

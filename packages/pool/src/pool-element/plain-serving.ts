@@ -114,6 +114,12 @@ export class PlainServing implements ServingMode {
     throw new RSerPoolError(ErrorCode.invalidArgument, text);
   }
 
+  batches(): never {
+    const text =
+      "batches: this server has no commits; set 'commits: true' in PoolElement.register and in the client's openSession";
+    throw new RSerPoolError(ErrorCode.invalidArgument, text);
+  }
+
   reject(): void {
     this.finishClose();
     this.engine.reject();

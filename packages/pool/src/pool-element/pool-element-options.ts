@@ -28,6 +28,7 @@ import { nodeCookieCrypto } from './node-cookie-crypto.ts';
 import { policy } from '../options/policy.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import type { ServedSession } from './served-session.ts';
+import { withoutCommits } from '../compatibility/commit-options.ts';
 import { ignoreSpare } from '../compatibility/deprecations.ts';
 import { policyModuleCheck } from '../policies/policy-module.ts';
 import type { PolicyModule } from '../policies/policy-module.ts';
@@ -132,6 +133,12 @@ export interface PoolElementOptions
    */
   readonly commits?: boolean | undefined;
   /**
+   * With `commits`: lets clients continue a session from a token of `session.save()`. Set it at all servers of the pool. A token is a
+   * snapshot, so a client can then replay any earlier state of its session: keep balances and quotas in a database. Without this option, a
+   * server refuses a state if it has seen a later one. Default: false.
+   */
+  readonly resumable?: boolean | undefined;
+  /**
    * In place of `serve`: the address of another program to register, such as `udp:5060`, `tcp:10.0.0.7:8080` or `sctp:7000`. Clients find
    * the program with `PoolUser.resolve`, and connect to it themselves. A program on another host needs the role `advertise`.
    *
@@ -148,8 +155,9 @@ export interface PoolElementOptions
   readonly healthy?: (() => boolean | Promise<boolean>) | undefined;
   /**
    * The state keys that sign, and optionally encrypt, the cookies of sessions, or a function that returns the current state keys. With
-   * 'plain', cookies have no protection: clients can read and forge them, and RSPLIB's servers can read them. Default: the state key of the
-   * credential, or else 'plain'.
+   * 'plain', cookies have no protection: clients can read and forge them, and RSPLIB's servers can read them. With `resumable`, the function is
+   * also called every second while there are sessions, so that idle ones get a new sealing key. Default: the state key of the credential,
+   * or else 'plain'.
    */
   readonly cookies?: 'plain' | CookieKeys | (() => CookieKeys) | undefined;
   /**
@@ -195,7 +203,7 @@ export interface PoolElementOptions
 export const defaultMaxSessions = 10_000;
 
 /** Also for RPC, which has no commits. */
-export const poolElementChecks: Checks<Omit<PoolElementOptions, 'commits'>> = {
+export const poolElementChecks: Checks<Omit<PoolElementOptions, 'commits' | 'resumable'>> = {
   ...clientChecks,
   pool: poolName,
   timeoutMs: milliseconds,
@@ -237,7 +245,17 @@ export const poolElementChecks: Checks<Omit<PoolElementOptions, 'commits'>> = {
   deregistrationTimeoutMs: milliseconds,
 };
 
-export const registerChecks: Checks<PoolElementOptions> = { ...poolElementChecks, commits: flag };
+export const registerChecks: Checks<PoolElementOptions> = {
+  ...poolElementChecks,
+  commits: flag,
+  resumable: flag,
+};
+
+export const plainRegisterChecks = withoutCommits<PoolElementOptions>(
+  'PoolElement.register',
+  registerChecks,
+  'resumable',
+);
 
 /** Options that are for sessions, which an existing server does not have. */
 const sessionOptions = [

@@ -27,6 +27,8 @@ import { userAddressText } from './element-addresses.ts';
 import { listenForClients } from './element-listener.ts';
 import type { ListenGuard } from './element-listener.ts';
 import { elementSeal } from './element-seal.ts';
+import { followCredentialKeys, pollCookieKeys } from './key-rotation.ts';
+import { asksForCommits } from '../compatibility/commit-options.ts';
 import { defaultDrainTimeoutMs, ElementService } from './element-service.ts';
 import { elementVariables, withClientEnvironment } from '../options/environment.ts';
 import { ExistingServer } from './existing-server.ts';
@@ -42,6 +44,7 @@ import {
   checkPolicyOptions,
   checkServing,
   defaultMaxSessions,
+  plainRegisterChecks,
   registerChecks,
 } from './pool-element-options.ts';
 import type { PoolElementOptions } from './pool-element-options.ts';
@@ -125,8 +128,10 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       poolHandle: poolHandle(options.pool),
       seal: elementSeal(options, network),
       isDraining: () => !this.#service.acceptsSessions,
-      history: new CookieHistory(),
-      ...pick(options, ['profile', 'commits', 'idleTimeoutMs', 'processingTimeoutMs']),
+      isSick: () => this.#service.sickness !== undefined,
+      // A stored token is an earlier cookie, which the history would refuse.
+      ...(options.resumable !== true && { history: new CookieHistory() }),
+      ...pick(options, ['profile', 'commits', 'resumable', 'idleTimeoutMs', 'processingTimeoutMs']),
       ...pick(options.timing ?? {}, ['closeTimeoutMs']),
     };
     this.#service = new ElementService(options, {
@@ -142,6 +147,10 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       layer.onStateKey(security.stateKey);
       this.emit('state-key', security.stateKey);
     });
+    if (options.commits === true && options.cookies === undefined)
+      followCredentialKeys(security, this.#sessions.open);
+    if (options.resumable === true && typeof options.cookies === 'function')
+      pollCookieKeys(this.#sessionOptions, this.#sessions.open, this.#over.signal);
     this.#registration = new Registration(options, network, (event) => this.#take(event));
     this.#registration.describe(this.#service.description);
     const { recommend = 0 } = options;
@@ -182,7 +191,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     check?: ServerCheck,
     layer = plainSessions,
   ): Promise<PoolElement> {
-    const checked = checkOptions('PoolElement.register', given, registerChecks, ['pool']);
+    const checks = asksForCommits(given) ? registerChecks : plainRegisterChecks;
+    const checked = checkOptions('PoolElement.register', given, checks, ['pool']);
     const options = withClientEnvironment(checked, elementVariables);
     const { service, listen, asapListen, asapIn = 'main' } = options;
     checkServing(options);

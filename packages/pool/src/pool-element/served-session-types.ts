@@ -44,3 +44,14 @@ export interface CommitOptions {
   /** Answers the last of the messages. It resolves the client's `request`, or else reaches its `for await` loop. Default: no reply. */
   readonly reply?: Uint8Array | string | undefined;
 }
+
+/** Options of {@link ServedSession.batches}. */
+export interface BatchOptions {
+  /** A batch has at most this many messages. It also ends when it has reached 4 MiB, with 320 bytes extra for each message. Default: 100. */
+  readonly maxMessages?: number | undefined;
+  /**
+   * How long a batch waits for more messages after the loop has taken its first one, from 0 to 10,000. A request can wait this long too.
+   * Keep the clients' `commitTimeoutMs` and `silenceTimeoutMs` above this time plus the work on a batch. Default: 100.
+   */
+  readonly maxWaitMs?: number | undefined;
+}

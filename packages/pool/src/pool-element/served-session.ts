@@ -20,6 +20,7 @@ import { CommitServing } from './commit-serving.ts';
 import { PlainServing } from './plain-serving.ts';
 import { RestoredState } from './restored-state.ts';
 import type {
+  BatchOptions,
   CommitOptions,
   ServedSessionClosed,
   ServedSessionEndReason,
@@ -224,6 +225,38 @@ export class ServedSession
     options: CommitOptions = {},
   ): Promise<void> {
     return this.#mode.commit(messages, options);
+  }
+
+  /**
+   * The messages in order, as arrays that are never empty; this needs the option `commits`. Pass each array to {@link commit}.
+   *
+   * A batch ends when it is full or has waited for `maxWaitMs`, and also at the client's `close` and in a drain. An incomplete batch is
+   * dropped if its commit would no longer count; the next server then gets its messages. Nothing is read ahead, so after a `break`, the
+   * next loop of either kind continues with the next message.
+   * @throws `RSerPoolError` with the code `invalid-argument`, for a wrong option or without the option `commits`.
+   * @example
+   * ```ts
+   * import { PoolElement, type ServedSession } from 'rserpool';
+   *
+   * async function serve(session: ServedSession): Promise<void> {
+   *   let count = session.state ? Number(Buffer.from(session.state).toString()) : 0;
+   *   for await (const batch of session.batches({ maxMessages: 100, maxWaitMs: 200 })) {
+   *     console.log(batch.map((message) => message.text())); // runs again after a failover, unless it was committed
+   *     count += batch.length;
+   *     await session.commit(batch, { state: Buffer.from(`${count}`) });
+   *   }
+   * }
+   *
+   * await PoolElement.register({ pool: 'rows', serve, commits: true, resumable: true, credential: 'keys/server' });
+   * ```
+   */
+  batches(options: BatchOptions = {}): AsyncIterable<ApplicationMessage[]> {
+    return this.#mode.batches(options);
+  }
+
+  /** With commits: gives the client its state under the current sealing key, unless it has that. @internal */
+  reseal(): void {
+    this.#mode.reseal?.();
   }
 
   /**

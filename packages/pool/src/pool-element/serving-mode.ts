@@ -13,6 +13,7 @@ import type { OrUndefined } from '../options/check-options.ts';
 import type { Deferred } from '../waiting.ts';
 import type { RestoredState } from './restored-state.ts';
 import type {
+  BatchOptions,
   CommitOptions,
   ServedSessionClosed,
   ServedSessionEndReason,
@@ -26,6 +27,8 @@ export interface SessionSettings extends ServedSessionOptions {
   readonly processingTimeoutMs?: number;
   /** Whether the server is sending its clients away. */
   readonly isDraining?: () => boolean;
+  /** Whether the server's health check fails. */
+  readonly isSick?: () => boolean;
 }
 
 /** The parts of a `ServedSession` that both modes use. @internal */
@@ -51,6 +54,8 @@ export interface ServingMode {
   serve(serve: () => unknown): Promise<void>;
   carry(layerOn: (engine: ServedSessionEngine) => ServedSessionHandler): void;
   reader(): AsyncIterator<ApplicationMessage, undefined>;
+  batches(options: BatchOptions): AsyncIterable<ApplicationMessage[]>;
+  reseal?(): void;
   onListenerFailed(thrown: unknown, listener: string): void;
   send(message: Message): Promise<void>;
   saveState(state: Uint8Array | OrUndefined<Partial<StateParts>>): void;

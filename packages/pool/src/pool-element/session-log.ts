@@ -4,6 +4,19 @@ import type { ServedSessionEndReason } from './served-session-types.ts';
 
 type ServerSettings = Pick<ServedSessionOptions, 'host' | 'poolHandle'>;
 
+const uncommittedAdvice = {
+  returned:
+    "'serve' must pass every message to session.commit before it returns, including the last batch after its loop",
+  sick: 'the server has sent its clients away because its health check failed, which is expected in an outage',
+  drain:
+    "a drain has cut 'serve' off, so give 'drain' more time, and check that 'serve' commits every message",
+  close:
+    "the session was closed, and 'serve' did not return in time; raise 'timing.closeTimeoutMs', and check that 'serve' commits every message",
+} as const;
+
+/** Why a session has ended with messages that were read but not committed. */
+export type UncommittedCause = keyof typeof uncommittedAdvice;
+
 /** All sessions of a server share one object of settings. */
 const serversWithLateReplies = new WeakSet<ServerSettings>();
 
@@ -39,8 +52,13 @@ export class SessionLog {
     if (count > 0) this.write(level, 'messages not delivered', text);
   }
 
-  messagesNotCommitted(count: number): void {
-    const text = `the session ended with ${count} of its messages read but not committed, so they can run again; 'serve' must pass every message to session.commit before it returns, including the last batch after its loop. If a drain has cut it off, give 'drain' more time`;
+  serveHasReturned(count: number): void {
+    const text = `'serve' has returned and no loop reads the session, but ${count} of its messages are not committed; the session stays open, and its client waits. If 'serve' has caught an error, throw it or call session.close(), so that the client moves to another server`;
+    this.write('warn', 'serve has returned', text);
+  }
+
+  messagesNotCommitted(count: number, cause: UncommittedCause): void {
+    const text = `the session ended with ${count} of its messages read but not committed, so they can run again; ${uncommittedAdvice[cause]}`;
     if (count > 0) this.write('warn', 'messages not committed', text);
   }
 

@@ -14,6 +14,7 @@ import type { RegistrarAttempts } from '../network/registrar-attempts.ts';
 import { ErrorCode } from '../rserpool-error.ts';
 import { denied, noRegistrar, unknownPoolBecause } from '../waiting.ts';
 import type { Obstacle } from '../waiting.ts';
+import { noUsableServerText } from './session-errors.ts';
 
 interface Parts {
   /** The pool, as messages name it: `pool 'X'` */
@@ -144,9 +145,7 @@ export class ElementAttempts {
       return noRegistrar(this.#registrars.text);
     const text =
       this.#otherProtocol === undefined
-        ? (this.#withheld ??
-          noLabelsText(this.#labels) ??
-          "the pool has no usable server; check its servers with 'rserpool dump'")
+        ? (this.#withheld ?? noLabelsText(this.#labels) ?? noUsableServerText)
         : `its servers speak ${this.#otherProtocol}, which has no sessions: get their addresses with PoolUser.resolve, and connect to them directly`;
     return { code: ErrorCode.noElement, event: 'no element', text };
   }

@@ -10,6 +10,7 @@ import type {
   SelectedElement,
   Selection,
 } from '@rserpool/core';
+import type { CommitSessionOptions } from '@rserpool/core/internal';
 import { AsyncContext, onAbort } from '@rserpool/transport';
 import type { AnnounceGroup } from '@rserpool/transport';
 import { poolHandle } from '@rserpool/wire';
@@ -42,8 +43,10 @@ import { watchPool } from './pool-watch.ts';
 import { resolutionError } from './resolution-error.ts';
 import { RegistrarAttempts } from '../network/registrar-attempts.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+import { asksForCommits } from '../compatibility/commit-options.ts';
 import { Session } from './session.ts';
-import { checkCommitOptions, sessionChecks } from './session-options.ts';
+import { decodeToken } from './session-token.ts';
+import { checkCommitOptions, commitSessionChecks, sessionChecks } from './session-options.ts';
 import type { SessionOptions } from './session-options.ts';
 import { chooseTransport } from '../network/transport-choice.ts';
 import { policiesCheck } from '../policies/policy-module.ts';
@@ -268,8 +271,8 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
   /**
    * Opens a session with a pool, and resolves when a server is connected. An unknown pool is an error at once, unless `waitForPool`,
    * `deadlineMs` or `signal` is set.
-   * @throws `RSerPoolError` with the code `no-element` if no server accepts a connection within `timeoutMs`, or any code of
-   * {@link resolve}.
+   * @throws `RSerPoolError` with the code `no-element` if no server accepts a connection within `timeoutMs`; `state-refused` for a token
+   * in `from` that cannot be used; or any code of {@link resolve}.
    * @example
    * ```ts
    * import { PoolUser } from 'rserpool';
@@ -283,10 +286,12 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
     poolName(pool, 'pool');
     const {
       timeoutMs,
+      from,
       waitForPool = waitsForPool(options, this.#options),
       ...behaviour
-    } = checkOptions('openSession', options, sessionChecks);
+    } = checkOptions('openSession', options, asksForCommits(options) ? commitSessionChecks : sessionChecks);
     checkCommitOptions(behaviour);
+    const saved = from === undefined ? undefined : decodeToken(from, poolHandle(pool));
     const { network } = await this.#start();
     const what = `pool '${pool}'`;
     const unknown = deferred<never>();
@@ -295,7 +300,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
       timeoutMs ?? behaviour.deadlineMs ?? timeoutMsBeside(behaviour.signal, this.#options);
     const session = await this.newSession(
       pool,
-      { ...behaviour, openTimeoutMs },
+      { ...behaviour, openTimeoutMs, saved },
       {
         onDenied: (obstacle) => unknown.reject(obstacleError(what, obstacle)),
         onUnknownPool: (obstacle) => {
@@ -328,7 +333,8 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
     {
       signal,
       ...behaviour
-    }: Given<Omit<SessionOptions, 'timeoutMs' | 'waitForPool'>> & { openTimeoutMs?: number },
+    }: Given<Omit<SessionOptions, 'timeoutMs' | 'waitForPool' | 'from'>> &
+      Pick<CommitSessionOptions, 'openTimeoutMs' | 'saved'>,
     search: Search,
   ): Promise<Session> {
     const { network } = await this.#start();

@@ -12,6 +12,12 @@ export const uncommittedRequestText =
 export const rejectionText =
   "servers have rejected the session, because they are full or do not accept its state, which may have expired or need another state key; if they serve RPC, use 'connect' instead of 'openSession'";
 
+/** The search says this if it knows nothing better, for example because the session avoids all servers after they have sent it away. */
+export const noUsableServerText = "the pool has no usable server; check its servers with 'rserpool dump'";
+
+export const abortedSessionText =
+  "the last server has aborted the session; if it is still running, 'serve' has thrown or aborted, so check that server's log";
+
 /** @param commitError why a session with commits has ended */
 export function undeliveredText(
   { code, undelivered }: SessionClosed,
@@ -24,7 +30,7 @@ export function undeliveredText(
 }
 
 export function requestGivenUp(what: string): RSerPoolError {
-  const text = `${what}: every server failed on the request, so it is not retried again (maxDeliveryAttempts); check the servers' logs`;
+  const text = `${what}: every server failed on the request, so it is not retried again (maxDeliveryAttempts); check the servers' logs. Lost connections and 'silenceTimeoutMs' count as failures too`;
   return new RSerPoolError(ErrorCode.noElement, text);
 }
 

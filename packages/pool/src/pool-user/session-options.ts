@@ -1,9 +1,11 @@
-import type { SessionEngineOptions } from '@rserpool/core';
+import type { SessionEngineOptions, SessionPosition } from '@rserpool/core';
+import { withoutCommits } from '../compatibility/commit-options.ts';
 import type { SendOptions } from '../messages/application-message.ts';
 import type { DeriveState } from '../messages/state-parts.ts';
 import {
   abortSignal,
   callback,
+  check,
   flag,
   integer,
   milliseconds,
@@ -13,6 +15,7 @@ import {
   wrongArgument,
 } from '../options/check-options.ts';
 import type { Checks, OrUndefined } from '../options/check-options.ts';
+import { isPosition, maxPositionLength } from './session-token.ts';
 
 /** How a session behaves; every time in milliseconds. */
 export interface SessionOptions extends OrUndefined<
@@ -40,6 +43,12 @@ export interface SessionOptions extends OrUndefined<
    */
   readonly commitTimeoutMs?: number | undefined;
   /**
+   * With `commits`: continues the session of this token, from `session.save()`. The servers need the option `resumable`. The session opens
+   * only when one of them has accepted its state. Opening fails with `state-refused`: at once if the token is empty, damaged or of another
+   * pool, and after `timeoutMs` if servers refuse its state. Default: a new session.
+   */
+  readonly from?: string | undefined;
+  /**
    * Opening the session fails if no server is connected after this time. Default: `deadlineMs` if that is set, no limit if `signal` is set,
    * and else 5,000.
    */
@@ -63,7 +72,7 @@ export interface SessionOptions extends OrUndefined<
   readonly signal?: AbortSignal | undefined;
 }
 
-export const sessionChecks: Checks<SessionOptions> = {
+export const commitSessionChecks: Checks<SessionOptions> = {
   connectTimeoutMs: milliseconds,
   deadlineMs: milliseconds,
   silenceTimeoutMs: milliseconds,
@@ -73,6 +82,10 @@ export const sessionChecks: Checks<SessionOptions> = {
   maxQueuedBytes: number(1),
   resend: flag,
   commits: flag,
+  from: check(
+    'a string from session.save(), or undefined for a new session',
+    (value) => typeof value === 'string',
+  ),
   commitTimeoutMs: number(1, ' of milliseconds'),
   maxDeliveryAttempts: number(1),
   timeoutMs: milliseconds,
@@ -81,6 +94,8 @@ export const sessionChecks: Checks<SessionOptions> = {
   orderFailoverEvents: flag,
   signal: abortSignal,
 };
+
+export const sessionChecks = withoutCommits<SessionOptions>('openSession', commitSessionChecks, 'from');
 
 /** @throws RSerPoolError invalid-argument for options that contradict the session's mode */
 export function checkCommitOptions({ commits, commitTimeoutMs, deriveState, resend }: SessionOptions): void {
@@ -102,12 +117,27 @@ export function checkCommitOptions({ commits, commitTimeoutMs, deriveState, rese
     );
 }
 
+/** Options of {@link Session.send}. */
+export interface SessionSendOptions extends SendOptions {
+  /**
+   * With `commits`: where to continue in your own source once this message is committed, such as the next line number or offset. It is a
+   * finite number, or a string of up to 4,096 characters. The commit makes it `session.position`; it is never sent. Give every message from
+   * the source a position, since a resumed client would send the others again. Default: the commit leaves the position as it is.
+   */
+  readonly position?: SessionPosition | undefined;
+}
+
+export const positionCheck = check(
+  `a finite number, or a string of up to ${maxPositionLength} characters`,
+  isPosition,
+);
+
 /** Options of {@link Session.request}. */
-export interface RequestOptions extends OrUndefined<SendOptions> {
+export interface RequestOptions extends OrUndefined<SessionSendOptions> {
   /**
    * The request fails if no reply has arrived after this time, which includes waiting for earlier requests. With `commits`, it can fail
-   * after half of that time, if two others have timed out in a row. Default: 30,000, which leaves
-   * time to notice a dead host and to ask the next server.
+   * sooner: when two requests in a row time out, the session also gives up those that have waited for half of their time. Default: 30,000,
+   * which leaves time to notice a dead host and to ask the next server.
    */
   readonly timeoutMs?: number | undefined;
   /** Gives up the request. As after a timeout, the session then moves to another server. Default: none. */
@@ -117,6 +147,9 @@ export interface RequestOptions extends OrUndefined<SendOptions> {
 export const requestChecks: Checks<RequestOptions> = {
   timeoutMs: milliseconds,
   signal: abortSignal,
+  position: positionCheck,
   payloadProtocolId: uint32,
   streamId: integer(0, 0xffff),
 };
+
+export const plainRequestChecks = withoutCommits<RequestOptions>('request', requestChecks, 'position');

@@ -16,7 +16,7 @@ export const scriptingPool = 'ScriptingPool';
 
 export interface ScriptingServiceOptions extends Omit<
   PoolElementOptions,
-  'pool' | 'serve' | 'service' | 'commits'
+  'pool' | 'serve' | 'service' | 'commits' | 'resumable'
 > {
   /** Default {@link scriptingPool}. */
   readonly pool?: string;

@@ -17,7 +17,10 @@ export const mandelbrotSet: FractalParameters = {
   n: 2,
 };
 
-export interface FractalClientOptions extends Omit<SessionOptions, 'resend' | 'commits' | 'commitTimeoutMs'> {
+export interface FractalClientOptions extends Omit<
+  SessionOptions,
+  'resend' | 'commits' | 'commitTimeoutMs' | 'from'
+> {
   /** Default: {@link fractalPool}. */
   readonly pool?: string;
   /** Is called with the session before the picture begins, for its events. */

@@ -21,7 +21,7 @@ export interface PingPongClientOptions {
   /** Other options of the session. */
   readonly session?: Omit<
     SessionOptions,
-    'resend' | 'commits' | 'commitTimeoutMs' | 'silenceTimeoutMs' | 'signal'
+    'resend' | 'commits' | 'commitTimeoutMs' | 'from' | 'silenceTimeoutMs' | 'signal'
   >;
 }
 

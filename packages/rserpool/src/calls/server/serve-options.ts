@@ -116,7 +116,7 @@ type KeyOf<H> = H extends new () => unknown ? any : 'unknown';
 export interface ServeOptions<H = object, Context = never>
   extends
     ServiceOptions<H, Context>,
-    Omit<PoolElementOptions, 'pool' | 'serve' | 'service' | 'cookies' | 'commits'> {
+    Omit<PoolElementOptions, 'pool' | 'serve' | 'service' | 'cookies' | 'commits' | 'resumable'> {
   /**
    * The state key, which encrypts the cookies and tokens of sessions: 64 hexadecimal digits, as `openssl rand -hex 32` prints them. All
    * servers of the pool need the same state key. To replace it, give all servers `old,new`, then `new,old`, then `new`. A server of a class

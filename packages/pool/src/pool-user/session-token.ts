@@ -1,0 +1,84 @@
+// The token of a session with commits. It is stored data: docs/reference/formats/session-tokens.md has the format.
+import { hash } from 'node:crypto';
+import { maxCookieBytes } from '@rserpool/core';
+import type { SessionPosition } from '@rserpool/core';
+import type { SavedSession } from '@rserpool/core/internal';
+import { poolHandleBytes } from '@rserpool/wire';
+import type { PoolHandle } from '@rserpool/wire';
+import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+
+const version = 'c1';
+/** Stands for a missing position or cookie. An empty field would not do, since a plain cookie can be empty. */
+const absent = '-';
+/** Characters of base64url, which hold 66 bits. */
+const digestLength = 11;
+export const maxPositionLength = 4_096;
+/** Above the 120,165 characters of a token with the largest cookie and position. */
+const maxTokenLength = 131_072;
+
+const damaged = 'is damaged, or does not come from session.save()';
+
+export function isPosition(value: unknown): value is SessionPosition {
+  return typeof value === 'string' ? value.length <= maxPositionLength : Number.isFinite(value);
+}
+
+export function encodeToken({ cookie, position }: SavedSession, pool: PoolHandle): string {
+  const content = [
+    version,
+    digest(poolHandleBytes(pool)),
+    position === undefined ? absent : Buffer.from(JSON.stringify(position)).toString('base64url'),
+    cookie === undefined ? absent : Buffer.from(cookie).toString('base64url'),
+  ].join('.');
+  return `${content}.${digest(content)}`;
+}
+
+/** @throws RSerPoolError state-refused, whose message has nothing of the token */
+export function decodeToken(stored: string, pool: PoolHandle): SavedSession {
+  if (stored.length > maxTokenLength)
+    throw refused(
+      `has ${stored.length} characters, but one from session.save() has at most ${maxTokenLength}`,
+    );
+  const token = stored.trim(); // files add line ends and byte order marks
+  if (!token.startsWith(`${version}.`)) throw refused(whyNotOurs(token));
+  const fields = token.split('.');
+  const checksum = fields.pop();
+  if (fields.length !== 4 || checksum !== digest(fields.join('.'))) throw refused(damaged);
+  const [, poolDigest, position = absent, cookie = absent] = fields;
+  if (poolDigest !== digest(poolHandleBytes(pool))) throw refused('belongs to a session of another pool');
+  return {
+    cookie: cookie === absent ? undefined : decodeCookie(cookie),
+    position: position === absent ? undefined : decodePosition(position),
+  };
+}
+
+function decodeCookie(field: string): Uint8Array {
+  const cookie = Buffer.from(field, 'base64url');
+  if (cookie.length > maxCookieBytes || cookie.toString('base64url') !== field) throw refused(damaged);
+  return new Uint8Array(cookie);
+}
+
+function decodePosition(field: string): SessionPosition {
+  let position: unknown;
+  try {
+    position = JSON.parse(Buffer.from(field, 'base64url').toString());
+  } catch {
+    throw refused(damaged); // without the cause, which quotes the token
+  }
+  if (!isPosition(position)) throw refused(damaged);
+  return position;
+}
+
+function whyNotOurs(token: string): string {
+  if (token === '') return 'is empty';
+  if (/^s\d+\./.test(token)) return "belongs to a session of RPC, which 'openSession' cannot continue";
+  return /^c\d+\./.test(token) ? 'is damaged, or comes from a newer release' : damaged;
+}
+
+function digest(data: Uint8Array | string): string {
+  return hash('sha256', data, 'base64url').slice(0, digestLength);
+}
+
+function refused(problem: string): RSerPoolError {
+  const text = `from: the token ${problem}; pass an intact token of this pool, or undefined to start a new session`;
+  return new RSerPoolError(ErrorCode.stateRefused, text);
+}

@@ -1,0 +1,292 @@
+import { until } from '@rserpool/testkit/until';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { warned } from '../src/compatibility/deprecations.ts';
+import type { ServedSession, SessionClosed } from '../src/index.ts';
+import { deferred, never } from '../src/waiting.ts';
+import { keysOf, startCommitPool } from './commit-pool.ts';
+import { ask, echo, ignoreStalls } from './world.ts';
+
+describe('a token', () => {
+  test('continues a session, also at a server that has seen a later state', async () => {
+    const { open, warnings } = await startCommitPool();
+    const first = await open();
+    const beforeCommit = first.save();
+    await first.request('a', { position: 1 });
+    const token = first.save();
+    await first.request('b', { position: 2 });
+    first.failover();
+    expect(await ask(first, 'c')).toBe('abc');
+    first.abort();
+
+    const second = await open({ from: `\uFEFF${token}\n` });
+    expect([second.position, second.save()]).toEqual([1, token]);
+    expect(await ask(second, 'B')).toBe('aB');
+    const third = await open({ from: beforeCommit });
+    expect([third.position, await ask(third, 'x')]).toEqual([undefined, 'x']);
+    expect(warnings.has('state refused')).toBe(false);
+  });
+
+  test('outlasts a poison message, whose position is listed', async () => {
+    const { open } = await startCommitPool();
+    const session = await open({ maxDeliveryAttempts: 2 });
+    const closed = new Promise<[SessionClosed, string]>((resolve) =>
+      session.on('close', (event) => resolve([event, session.save()])),
+    );
+    await session.request('a', { position: 'first' });
+    await Promise.all([session.send('!', { position: 'second' }), session.send('c')]);
+    const [{ undelivered }, token] = await closed;
+    expect(
+      undelivered.map((message) => Object.keys(message).includes('position') && message.position),
+    ).toEqual(['second', false]);
+    const resumed = await open({ from: token });
+    expect([resumed.position, await ask(resumed, 'c')]).toEqual(['first', 'ac']);
+  });
+
+  test.each([
+    ['no state', undefined],
+    ['an empty state', new Uint8Array(0)],
+  ])('has the position of commits with %s', async (_name, state) => {
+    const restored: unknown[] = [];
+    const { open } = await startCommitPool({
+      cookies: 'plain',
+      async serve(served) {
+        restored.push(served.state?.length);
+        for await (const message of served) await served.commit(message, { state });
+      },
+    });
+    const session = await open();
+    await session.send('a', { position: 0 });
+    await session.close();
+    const resumed = await open({ from: session.save() });
+    await resumed.request('b');
+    expect([resumed.position, restored]).toEqual([0, [undefined, state?.length]]);
+  });
+
+  test.each([
+    ['another key', { cookies: keysOf(2) }, 'state-refused', /refused the session's state/],
+    ['no resumption', { resumable: false }, 'no-element', /'resumable: true'/],
+  ])('opens no session at a server with %s', async (_name, options, code, cause) => {
+    ignoreStalls();
+    const { open, element, addServer } = await startCommitPool();
+    const session = await open();
+    await ask(session, 'a');
+    await session.close();
+    await element.deregister();
+    await addServer(options);
+    const opening = open({
+      from: session.save(),
+      timeoutMs: 1_000,
+      retryDelayMs: { min: 10_000, max: 10_000 },
+    });
+    await expect(opening).rejects.toMatchObject({ code });
+    await expect(opening).rejects.toThrow(cause);
+  });
+
+  test.each([
+    ['', 'state-refused'],
+    ['c1.x', 'state-refused'],
+    [null, 'invalid-argument'],
+    [Buffer.from('c1.x'), 'invalid-argument'],
+  ])('%j is an error', async (from, code) => {
+    const serve = vi.fn();
+    const { open } = await startCommitPool({ serve });
+    await expect(open({ from: from as string })).rejects.toMatchObject({ code });
+    expect(serve).not.toHaveBeenCalled();
+  });
+});
+
+test("a 'resumable' that is no boolean is an error", async () => {
+  const { addServer } = await startCommitPool();
+  await expect(addServer({ resumable: 'yes' as never })).rejects.toThrow(
+    '[invalid-argument] resumable: expected',
+  );
+});
+
+test('an invalid position sends nothing', async () => {
+  const { open } = await startCommitPool();
+  const session = await open();
+  for (const position of [NaN, Infinity, null, {}, 1n, 'x'.repeat(4_097)] as number[]) {
+    expect(() => session.send('x', { position })).toThrow('[invalid-argument] position: expected');
+    await expect(session.request('x', { position })).rejects.toThrow('[invalid-argument] position: expected');
+  }
+  expect([await ask(session, 'a'), session.position]).toEqual(['a', undefined]);
+});
+
+test('without commits, the new options are ignored, as in release 0.7', async () => {
+  warned.clear();
+  let served: ServedSession | undefined;
+  const { open } = await startCommitPool({
+    commits: false,
+    serve: (session) => echo('x')((served = session)),
+  });
+  const [sessionOptions, sendOptions]: object[] = [
+    { from: { city: 'Oslo' }, form: 1 },
+    { position: { x: 1 }, positions: [] },
+  ];
+  const session = await open({ commits: false, ...sessionOptions });
+  expect((await session.request('a', sendOptions)).text()).toBe('x:a');
+  await session.send('b', sendOptions);
+  expect([...warned].map((text) => /no option '(\w+)'/.exec(text)?.[1])).toEqual([
+    'resumable',
+    'from',
+    'form',
+    'position',
+    'positions',
+  ]);
+  expect(session.position).toBeUndefined();
+  expect(() => session.save()).toThrow(/invalid-argument.*'commits: true'/);
+  expect(() => served?.batches()).toThrow(/invalid-argument.*'commits: true'/);
+});
+
+test("an application's own property 'position' keeps its value, and stays out of tokens", async () => {
+  const { open } = await startCommitPool();
+  const session = Object.assign(await open(), { position: 99 });
+  await session.request('a', { position: 1 });
+  expect([session.position, (await open({ from: session.save() })).position]).toEqual([99, 1]);
+});
+
+describe("a function in 'cookies'", () => {
+  test('gives an idle session its new key, also after it has thrown', async () => {
+    let keys: ReturnType<typeof keysOf> | undefined = keysOf(1);
+    const { open, element, addServer, warnings } = await startCommitPool({
+      cookies() {
+        if (keys === undefined) throw new Error('the vault is away');
+        return { ...keys };
+      },
+    });
+    const session = await open();
+    await ask(session, 'a');
+    const [token, onCookie] = [session.save(), vi.fn()];
+    session.on('cookie', onCookie);
+    keys = undefined;
+    await until(() => warnings.has('cookies threw'));
+    keys = keysOf(2, 1);
+    await until(() => session.save() !== token);
+    expect(onCookie).not.toHaveBeenCalled();
+    await addServer({ cookies: keysOf(2) });
+    await element.deregister();
+    expect(await ask(session, 'b')).toBe('ab');
+  });
+
+  test.each([
+    [false, 0],
+    [true, 1],
+  ])('with resumable: %s has %i timers', async (resumable, timerCount) => {
+    const intervals = vi.spyOn(globalThis, 'setInterval');
+    onTestFinished(() => intervals.mockRestore());
+    const cookies = vi.fn(() => keysOf(1));
+    const { open } = await startCommitPool({ cookies, resumable });
+    await ask(await open(), 'a');
+    const pollers = intervals.mock.calls.filter(([tick, ms]) => {
+      cookies.mockClear();
+      if (ms === 1_000) tick();
+      return cookies.mock.calls.length > 0;
+    });
+    expect(pollers).toHaveLength(timerCount);
+  });
+});
+
+describe('the cause that is reported', () => {
+  test('is the refused state, under the released code', async () => {
+    ignoreStalls();
+    const { open, element, addServer, warnings } = await startCommitPool();
+    const session = await open({ deadlineMs: 1_000, retryDelayMs: { min: 10_000, max: 10_000 } });
+    await ask(session, 'a');
+    await addServer({ cookies: keysOf(2) });
+    await element.deregister();
+    await expect(ask(session, 'b')).rejects.toThrow(/\[no-element\].*refused the session's state/);
+    expect(warnings.get('state refused')).toMatch(/deadlineMs/);
+    expect(warnings.get('state cookie refused')).toMatch(/unknown-key.*same state keys/);
+  });
+
+  test.each([true, false])(
+    "is the exception of 'serve' for an idle client, with commits: %s",
+    async (commits) => {
+      const failure = deferred();
+      const { open, warnings } = await startCommitPool({ commits, serve: () => failure.promise });
+      await open({ commits, retryDelayMs: { min: 60_000, max: 60_000 } });
+      failure.promise.catch(() => undefined);
+      failure.reject(new Error('an old format'));
+      await until(() => warnings.has('no element'));
+      expect(warnings.get('no element')).toMatch(/'serve' has thrown/);
+      expect(warnings.get('no element')).not.toMatch(/rserpool dump/);
+    },
+  );
+
+  test.each([
+    ['health', /health check failed/],
+    ['drain', /give 'drain' more time/],
+  ])("is the %s that has cut 'serve' off", async (cause, text) => {
+    ignoreStalls();
+    let isHealthy = true;
+    const read = deferred();
+    const { open, element, warnings } = await startCommitPool({
+      healthy: () => isHealthy,
+      drainTimeoutMs: 500,
+      async serve(served) {
+        await served[Symbol.asyncIterator]().next();
+        read.resolve();
+        await never();
+      },
+    });
+    await (await open()).send('a');
+    await read.promise;
+    if (cause === 'health') isHealthy = false;
+    else await element.drain(500);
+    await until(() => warnings.has('messages not committed'));
+    expect(warnings.get('messages not committed')).toMatch(text);
+  });
+});
+
+describe("a 'serve' that has returned", () => {
+  type Loop = (served: ServedSession, onMessage: () => Promise<void>) => Promise<void>;
+  const loops: [string, Loop][] = [
+    [
+      'messages',
+      async (served, work) => {
+        for await (const message of served) await work().then(() => served.commit(message));
+      },
+    ],
+    [
+      'batches',
+      async (served, work) => {
+        for await (const batch of served.batches({ maxWaitMs: 1 }))
+          await work().then(() => served.commit(batch));
+      },
+    ],
+  ];
+
+  describe.each(loops)('with a loop over %s', (_name, loop) => {
+    test.each([
+      ['it has caught an error', true],
+      ['its background loop has failed', false],
+    ])('is reported if %s', async (_how, isAwaited) => {
+      ignoreStalls();
+      const left = deferred();
+      const { open, warnings } = await startCommitPool({
+        async serve(served) {
+          const running = loop(served, () => Promise.reject(new Error('deadlock'))).catch(() =>
+            left.resolve(),
+          );
+          if (isAwaited) await running;
+        },
+      });
+      await (await open()).send('a');
+      await left.promise;
+      await vi.advanceTimersByTimeAsync(5_100);
+      expect(warnings.get('serve has returned')).toMatch(/1 of its messages/);
+    });
+
+    test('is not reported if that starts late, and works slowly in the background', async () => {
+      ignoreStalls();
+      const accepted = deferred<ServedSession>();
+      const { open, warnings } = await startCommitPool({ serve: (served) => accepted.resolve(served) });
+      const session = await open();
+      const committed = session.request('a');
+      await vi.advanceTimersByTimeAsync(1_000);
+      void loop(await accepted.promise, () => vi.advanceTimersByTimeAsync(11_000).then(() => undefined));
+      await committed;
+      expect([warnings.has('serve has returned'), session.state.failovers]).toEqual([false, 0]);
+    });
+  });
+});
