@@ -282,6 +282,17 @@ describe('the cause that a session names', () => {
     expect(session.problem).not.toMatch(/crash/);
   });
 
+  it('is a lost connection', () => {
+    const world = new SessionWorld();
+    startServer(world, 1, { onMessage: ignore });
+    const { session } = open(world, { maxDeliveryAttempts: 1 });
+    session.send(message('a'));
+    world.clock.runFor(100);
+    world.cut(1);
+    world.clock.runFor(600_000);
+    expect(session.problem).toMatch(/connection was lost.*session.batches/);
+  });
+
   it('is a refused state, which it logs once until the next commit', () => {
     const world = new SessionWorld();
     startServer(world, 1);
