@@ -30,7 +30,9 @@ async function started(maxDeliveryAttempts: number | undefined) {
   const url = await shop.startGateway({
     maxDeliveryAttempts,
     publicPools: ['shop'],
-    log: (_level, event, fields) => void (event === 'servers lost during call' && seen.warnings.push(fields)),
+    log(_level, event, fields) {
+      if (event === 'servers lost during call') seen.warnings.push(fields);
+    },
   });
   return { url, seen };
 }
