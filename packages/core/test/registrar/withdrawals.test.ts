@@ -81,3 +81,16 @@ it('a registrar calls an element withdrawn that deregisters after it was lost', 
   world.resume('e1');
   expect(withdrawnAfter(5_000).flat()).toEqual([1]);
 });
+
+it('all registrars call a lost element withdrawn while its address is registered as sick', () => {
+  const { world, withdrawnAfter } = twoRegistrars('rfc');
+  world.kill('e1');
+  expect(withdrawnAfter(60_000)).toEqual([[], []]);
+  const successor = world.startElement('e1', { pool, elementId: 3, registrars: ['r1'] });
+  expect(withdrawnAfter(1_000)).toEqual([[], []]);
+  successor.engine.describe({ labels: {}, unfit: 'sick' });
+  expect(withdrawnAfter(1_000)).toEqual([
+    [3, 1],
+    [3, 1],
+  ]);
+});

@@ -353,7 +353,7 @@ export class FollowedPool {
     if (!isEmpty || this.#keepLostMs > 0 || this.#hasWarnedOfEmptyPool) return;
     this.#hasWarnedOfEmptyPool = true;
     const text =
-      "If the registrars lose servers that still work, the proxy's --keep-lost or an agent's keepLostMs goes on using them. Set it only if addresses are fixed, or if TLS verifies the servers.";
+      "The registrars list no server in service. If they have lost servers that still work, the proxy's --keep-lost or an agent's keepLostMs goes on using them. Set it only if addresses are fixed, or if TLS verifies the servers.";
     this.log('warn', 'pool has no server', { text, pool: this.name });
   }
 
