@@ -9,6 +9,7 @@ import { wrongHandover } from '../compatibility/item-replay.ts';
 import type { CallObserver, CallOrder, CallOutcome } from './call-order.ts';
 import { CallQueue } from './call-queue.ts';
 import type { ClientParts, Refusal } from './client-parts.ts';
+import { FullServers } from './full-servers.ts';
 import type { HeldJournal } from './held-journal.ts';
 import { HeldState } from './held-state.ts';
 import type { SavedSession } from './held-state.ts';
@@ -43,6 +44,7 @@ const tokenAlong = { calls: 8, forMs: 100 };
  */
 export class CallSession implements CallOwner {
   successor: number | undefined;
+  fullServers: FullServers | undefined;
   readonly client: ClientParts;
   readonly #isSession: boolean;
   #phase: 'detached' | 'attached' | 'open' | 'closed' = 'detached';
@@ -54,8 +56,6 @@ export class CallSession implements CallOwner {
   #home: ServerLink | undefined;
   /** Lasts from the first selection until a server answers a call. */
   #search: ServerSearch | undefined;
-  /** Servers at `maxStreams` that have sent it away during this failover. Each may do so once, and then fails the stream instead. */
-  #fullServers: number[] | undefined;
 
   /** Some are at the server only in the phase `open`. */
   readonly #calls = new CallQueue();
@@ -223,7 +223,8 @@ export class CallSession implements CallOwner {
   onAway({ reason, begun, to }: Away): void {
     this.successor = to;
     const isFull = reason === noStreamRoom;
-    if (isFull && this.#link !== undefined) (this.#fullServers ??= []).push(this.#link.element.elementId);
+    if (isFull && this.#link !== undefined)
+      (this.fullServers ??= new FullServers()).add(this.#link.element.elementId, begun.length - 1);
     const hasBegun = ({ id }: PendingCall): boolean => begun.includes(id);
     this.#leave(reason === 'moved' ? 'closed' : 'rejected', hasBegun, isFull ? undefined : reason);
   }
@@ -372,7 +373,7 @@ export class CallSession implements CallOwner {
         wantsWhole:
           isSeal ||
           (keys !== undefined && keys.calls <= tokenAlong.calls && this.#state.keepsWhole !== 'always'),
-        mayMove: this.#fullServers?.includes(link.element.elementId) !== true,
+        mayMove: this.fullServers?.has(link.element.elementId) !== true,
         keyOrder: keys?.order ?? link.dialect?.keyOrder,
         nowMs: this.client.options.host.nowMs(),
       });
@@ -508,9 +509,10 @@ export class CallSession implements CallOwner {
     if (link === undefined) return;
     const wasPumping = this.#isPumping;
     const hasWorked = this.#search === undefined || (this.#phase === 'open' && reason !== 'rejected');
-    if (reason !== 'rejected') this.#fullServers = undefined;
-    this.#search ??= new ServerSearch(this.client, this, this.#fullServers);
+    if (reason !== 'rejected') this.fullServers = undefined;
+    this.#search ??= new ServerSearch(this.client, this);
     this.#search.onLeft(link, reason, hasWorked);
+    this.#search.skip(this.fullServers?.all ?? []);
     if (refusal !== undefined) this.#search.onRefusal(refusal, this.#state.from !== undefined);
     this.#isPumping = true;
     for (const call of this.#calls.sent) if (!mayHaveBegun(call)) call.onNotDone();

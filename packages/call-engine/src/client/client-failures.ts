@@ -9,7 +9,7 @@ export const maxLosses = 5;
 const messages = {
   [callFailures.withdrawn]: 'the call was aborted before it finished',
   [callFailures.gaveUp]:
-    "the call is not sent again ('maxDeliveryAttempts'). Its servers may have failed through this call, another call or their hosts; check their logs.",
+    "the call has lost too many servers, so it is not sent again ('maxDeliveryAttempts'). Their logs show whether this call, another call or a host is the cause.",
   [callFailures.closed]: 'the session was closed',
   [callFailures.uploadLost]: `the server failed after more than ${maxKeptUploadBytes} bytes of the upload, which is too much to resend. Upload again, or split the data.`,
 };

@@ -1,4 +1,5 @@
 import type { CallClientOptions } from './client-options.ts';
+import type { FullServers } from './full-servers.ts';
 import type { JournalShelf } from './held-journal.ts';
 import type { KeyRenewal } from './key-renewal.ts';
 import type { LossWarnings } from './loss-warnings.ts';
@@ -19,6 +20,8 @@ export interface Searcher {
   readonly home: ServerLink | undefined;
   /** The server that its home has named when it handed the session over. */
   readonly successor: number | undefined;
+  /** Undefined unless a server at `maxStreams` has sent it away during this failover. */
+  readonly fullServers: FullServers | undefined;
   readonly openCalls: number;
   readonly obstacle: string | undefined;
   onFound(link: ServerLink): void;

@@ -84,7 +84,7 @@ export class PendingCall {
   #oldAttempt = Infinity;
   /** Servers in a row that were lost while it was a suspect. Released programs depend on this count; `maxDeliveryAttempts` replaces it. */
   #suspectedLosses = 0;
-  /** Undefined until a server is lost. */
+  /** Undefined until a server is lost, or a hook retries the call. */
   #serverLosses: ServerLosses | undefined;
   /** Up to this time, `#serverLosses` knows how long the call was carried. */
   #carriedUntilMs = 0;
@@ -142,7 +142,7 @@ export class PendingCall {
     this.#attempts = repeats.#attempts + Number(repeats.#phase === 'queued');
     if (order.countsEarlierTry === true) this.#attempts++;
     this.#oldAttempt = repeats.#oldAttempt;
-    this.#serverLosses = repeats.#serverLosses;
+    this.#serverLosses = repeats.#serverLosses ??= new ServerLosses();
     this.#items = repeats.#items;
     this.#resume = repeats.#resume;
     this.#needsVersion3 = repeats.#needsVersion3;
@@ -198,7 +198,6 @@ export class PendingCall {
     return this.#maxDeliveryAttempts === undefined ? this.#suspectedLosses : (this.lossCounts?.recent ?? 0);
   }
 
-  /** Undefined until a server is lost. */
   get lossCounts(): LossCounts | undefined {
     this.#countCarriedTime();
     return this.#serverLosses;
@@ -207,6 +206,11 @@ export class PendingCall {
   /** It has lost a server, and `maxDeliveryAttempts` applies. The next loss must be known to be its own, or else not count against it. */
   get isOnProbation(): boolean {
     return this.#maxDeliveryAttempts !== undefined && this.losses > 0;
+  }
+
+  /** How many more servers the call may cost, with all of its tries. */
+  get attemptsLeft(): number {
+    return (this.#maxDeliveryAttempts ?? Infinity) - this.losses;
   }
 
   get hasNoAttemptsLeft(): boolean {

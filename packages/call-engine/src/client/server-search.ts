@@ -88,7 +88,7 @@ const refusals = new Map<string, Refusal>([
 export class ServerSearch {
   readonly #client: ClientParts;
   readonly #session: Searcher;
-  #tried: number[];
+  #tried: number[] = [];
   #refusal: Refusal | undefined;
   #isFinal = false;
   #rounds = 0;
@@ -108,12 +108,10 @@ export class ServerSearch {
   #left: { readonly link: ServerLink; readonly reason: FailoverReason } | undefined;
   #startedAtMs: number | undefined;
 
-  /** @param tried servers that the first round skips */
-  constructor(client: ClientParts, session: Searcher, tried: readonly number[] = []) {
+  constructor(client: ClientParts, session: Searcher) {
     const { home: link } = session;
     this.#client = client;
     this.#session = session;
-    this.#tried = [...tried];
     client.retries.earn('search');
     if (link?.leftFor !== undefined) this.#left = { link, reason: link.leftFor };
   }
@@ -174,6 +172,11 @@ export class ServerSearch {
     this.#lastReason = reason;
     if (link.denial !== undefined) this.#refusal ??= { code: 'access-denied', text: link.denial };
     if (hasWorked) this.#left = { link, reason };
+  }
+
+  /** This round does not try these servers. */
+  skip(elementIds: readonly number[]): void {
+    this.#tried = [...new Set([...this.#tried, ...elementIds])];
   }
 
   /** @param isToken anybody can make up one, and must not keep the whole pool busy with it */
@@ -326,7 +329,7 @@ export class ServerSearch {
     }
     const { host } = this.#client.options;
     const timer = host.setTimer(withJitterMs(backOffMs(retryDelayMs, this.#rounds++), host), () => {
-      this.#tried = [];
+      this.#tried = this.#rounds === 1 ? (this.#session.fullServers?.worse ?? []) : [];
       this.#wait(undefined);
       this.#session.pump();
     });

@@ -35,7 +35,7 @@ export interface ConnectOptions extends Omit<ReleasedConnectOptions, DroppedOpti
    * A call fails with 'gave-up' when this many servers have crashed or gone silent while they had it, so that a call which kills its server
    * cannot kill the pool. Keep it below the number of servers: 2 leaves one of three alive, but also fails the other calls that both servers
    * had. Retries by hooks count too; drains and rejections do not. The count starts again when a step is recorded, and when a stream has run
-   * for a minute. Default: 5, by an older rule under which a stream or a session can cost more servers (docs/reference/limits.md).
+   * for a minute. Default: a call is given up after five servers, but a stream or a session can cost more (docs/reference/limits.md).
    */
   readonly maxDeliveryAttempts?: number | undefined;
 }

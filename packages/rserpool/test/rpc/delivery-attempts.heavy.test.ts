@@ -5,7 +5,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { startRegistrar } from '../../../pool/test/world.ts';
 import type { PoolElement } from '../../src/index.ts';
 import { CallError, connect, liveStream, serve, silent } from '../../src/rpc/index.ts';
-import type { Call, ConnectOptions, ServeOptions } from '../../src/rpc/index.ts';
+import type { Call, ClientHook, ConnectOptions, ServeOptions } from '../../src/rpc/index.ts';
 import { key } from '../rpc-world.ts';
 import { recordingLog } from '../step-support.ts';
 
@@ -24,6 +24,11 @@ const shop = {
   async slow(_: undefined, { context, signal }: Call<Server>): Promise<void> {
     context.runs.push('slow');
     await once(signal, 'abort');
+  },
+  /** Ignores its cancellation, like a handler that blocks its server. */
+  hang(_: undefined, { context }: Call<Server>): Promise<never> {
+    context.runs.push('hang');
+    return new Promise(() => undefined);
   },
   /** The first run of each step loses its server. */
   async ship(_: undefined, call: Call<Server>): Promise<string> {
@@ -109,6 +114,25 @@ describe('a call that kills its servers', () => {
     });
     const error = await errorOf(client.exportAll(''));
     expect([error.code, error.serversLost, seen.crashes]).toEqual(['gave-up', 2, 2]);
+  });
+
+  test('costs no more if a hook gives up on its tries before their servers are lost', async () => {
+    const { start, newClient, runs } = await poolOf();
+    const servers = await Promise.all([start(), start()]);
+    const impatient: ClientHook = async (_, next) => {
+      const runsBefore = runs.length;
+      if (++tries === 3) return next();
+      const hasBegun = until(() => runs.length > runsBefore);
+      return Promise.race([next(), hasBegun.then(() => Promise.reject(new Error('too slow')))]);
+    };
+    let tries = 0;
+    const retrying: ClientHook = (_, next) => next().catch(next).catch(next);
+    const client = newClient({ maxDeliveryAttempts: 2, around: [retrying, impatient] });
+    const failure = errorOf(client.hang());
+    await until(() => tries === 3);
+    await start();
+    await Promise.all(servers.map((server) => server.abort()));
+    expect([(await failure).code, runs]).toEqual(['gave-up', ['hang', 'hang']]);
   });
 
   test('costs no more if earlier steps have succeeded, and stays unfinished', async () => {

@@ -217,6 +217,13 @@ describe('a stream that meets maxStreams', () => {
     expect(runs.filter(({ method }) => method === 'busy')).toHaveLength(4);
   });
 
+  test('returns to the server with the most room, if none has room for all streams of its session', () => {
+    const { call, after, lastServer } = poolOf({ maxStreams: [3, 0, 1, 2, 0] });
+    const streams = [call('quiet'), call('busy'), call('quiet')];
+    after(1_000, 'drain');
+    expect([...streams.map(({ end }) => end), lastServer()]).toEqual(['open', 'open', 'overloaded', 'e3']);
+  });
+
   test('runs once if it is a first call', () => {
     const { world, call, runs } = poolOf({ maxStreams: [0, 1] });
     const stream = call('quiet');

@@ -29,6 +29,8 @@ export class CallTries {
   #stateBefore: number | undefined;
   /** Resolves when the last try that failed has stopped waiting for the others. It keeps their errors in order, for `Promise.race`. */
   #lastHeldFailure: Promise<void> | undefined;
+  /** With `maxDeliveryAttempts`: earlier tries that their servers may still run. */
+  #unendedTries: Set<OutgoingCall> | undefined;
   /** The application has an error, and will not see the result of a try that is still open. */
   #haveHooksFailed = false;
 
@@ -77,8 +79,8 @@ export class CallTries {
     const { request } = this;
     const { session } = request.target;
     if (turn !== undefined) await turn;
-    // Such a retry can fail at once, and a hook that retries without a pause must not block the event loop.
-    if (request.lastBegun?.hasNoAttemptsLeft === true) await nextTurn();
+    if (request.lastBegun !== undefined && request.lastBegun.attemptsLeft < Infinity)
+      await this.#awaitAttempt(request.lastBegun);
     const earlier = request.lastBegun;
     const isOrdered = session !== undefined || request.reader.isIterated || earlier?.hasSteps === true;
     const outcome = earlier !== undefined && isOrdered ? await earlier.outcome : undefined;
@@ -102,6 +104,19 @@ export class CallTries {
       this.#stateBefore = session?.stateNumber;
       request.lastBegun = outgoing;
     }
+  }
+
+  /** Waits until `maxDeliveryAttempts` allows another try. One that has timed out may have blocked its server, so it counts until it has ended. */
+  async #awaitAttempt(last: OutgoingCall): Promise<void> {
+    const open = (this.#unendedTries ??= new Set());
+    open.add(last);
+    for (;;) {
+      for (const earlier of open) if (earlier.hasEnded) open.delete(earlier);
+      if (open.size === 0 || open.size < last.attemptsLeft || last.attemptsLeft <= 0) break;
+      await Promise.race(Array.from(open, ({ outcome }) => outcome));
+    }
+    // The try then fails at once, and a hook that retries without a pause must not block the event loop.
+    if (last.attemptsLeft <= 0) await nextTurn();
   }
 
   /**

@@ -71,6 +71,11 @@ export class OutgoingCall implements CallObserver {
     return this.#isSettled;
   }
 
+  /** It is known what has become of the call. */
+  get hasEnded(): boolean {
+    return this.#outcome !== undefined;
+  }
+
   get isRunning(): boolean {
     return this.#pending !== undefined && !this.#isSettled;
   }
@@ -92,8 +97,8 @@ export class OutgoingCall implements CallObserver {
     return this.#pending?.lossCounts?.total ?? 0;
   }
 
-  get hasNoAttemptsLeft(): boolean {
-    return this.#pending?.hasNoAttemptsLeft === true;
+  get attemptsLeft(): number {
+    return this.#pending?.attemptsLeft ?? Infinity;
   }
 
   get hasSteps(): boolean {
