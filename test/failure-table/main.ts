@@ -1,12 +1,8 @@
-import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { build } from 'esbuild';
+import { join } from 'node:path';
 import { failureTable, healthy } from '../../packages/testkit/src/failure-table/table.ts';
 import { readOptions, refuse } from '../../scripts/command-line.ts';
-import { linkPackages } from '../packed-library.ts';
 import { kinds } from './programs/pools.ts';
+import { preparePrograms } from './programs-folder.ts';
 import { RealSite } from './real-site.ts';
 
 const help = `Runs the table of server failures against sessions, RPC, the gateway, SARA and run. It needs root, nftables and "npm run pack".
@@ -32,29 +28,14 @@ const chosen = kinds.filter((kind) => client.includes(kind));
 if (chosen.length < client.length) refuse(`--client: expected some of ${kinds.join(', ')}`);
 const rows = Object.entries(failureTable).filter(([name]) => row.some((part) => name.includes(part)));
 if (rows.length === 0) refuse(`--row: expected one of ${Object.keys(failureTable).join(', ')}`);
-if (!['sctp-udp', 'tcp', 'tls'].includes(transport)) refuse('--transport: expected sctp-udp, tcp or tls');
 
-// It also takes the scratch folders that killed servers leave behind.
-const folder = mkdtempSync(join(tmpdir(), 'rserpool-failure-table-'));
-process.once('exit', () => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
-linkPackages(folder, resolve(checkout));
-await build({
-  entryPoints: ['client', 'registrars', 'server'].map((name) =>
-    join(import.meta.dirname, `programs/${name}.ts`),
-  ),
-  outdir: folder,
-  outExtension: { '.js': '.mjs' },
-  bundle: true,
-  packages: 'external',
-  platform: 'node',
-  format: 'esm',
-});
-const keyFile = join(folder, 'keys.psk');
-writeFileSync(keyFile, `tests:${randomBytes(32).toString('hex')}\n`, { mode: 0o600 });
-const network = transport === 'tls' ? { RSERPOOL_TLS_PSK_FILE: keyFile } : { RSERPOOL_TRANSPORT: transport };
+const programs = ['client', 'registrars', 'server'].map((name) =>
+  join(import.meta.dirname, `programs/${name}.ts`),
+);
+const { folder, environment } = await preparePrograms(programs, { transport, checkout });
 
 for (const [name, phases] of rows) {
-  const site = new RealSite(folder, { ...network, TMPDIR: folder, CLIENTS: chosen.join() });
+  const site = new RealSite(folder, { ...environment, CLIENTS: chosen.join() });
   try {
     await site.open(chosen);
     for (const phase of [healthy, ...phases]) {
