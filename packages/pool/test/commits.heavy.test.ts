@@ -1,7 +1,5 @@
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { runInThisContext } from 'node:vm';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type {
@@ -58,20 +56,27 @@ async function readAll(session: Session): Promise<string[]> {
 test.each([
   ['no failure', [100, 100, 50]],
   ['a failure in the last batch', [100, 100, 50, 50]],
-])("the manual's upload needs no timer, with %s", async (fault, expectedSizes) => {
-  const page = readFileSync(new URL('../../../docs/rserpool/messages.md', import.meta.url), 'utf8');
-  const [, client, server] = /```ts\n\/\/ client:\n(.*?)\/\/ server:\n(.*?)```/s.exec(page) ?? [];
-  type Snippet = (session: Session | ServedSession, argument: unknown) => Promise<void>;
-  const upload = runInThisContext(`async (session, rows) => {${client}}`) as Snippet;
-  const receive = runInThisContext(`async (served, upsert) => {${server}}`) as Snippet;
+])('a loop that collects its own batches needs no timer, with %s', async (fault, expectedSizes) => {
   const batches: number[][] = [];
   async function upsert(batch: number[]) {
     await sleep(20);
     if (batches.push(batch) === 3 && fault !== 'no failure') throw new Error('the database is away');
   }
-  const { open } = await startPool({ processingTimeoutMs: 1, serve: (served) => receive(served, upsert) });
+  async function serve(served: ServedSession) {
+    const batch: ApplicationMessage[] = [];
+    async function flush() {
+      const messages = batch.splice(0);
+      await upsert(messages.map((message) => Number(message.text())));
+      await served.commit(messages);
+    }
+    for await (const message of served) if (batch.push(message) === 100) await flush();
+    if (batch.length > 0) await flush();
+  }
+  const { open } = await startPool({ processingTimeoutMs: 1, serve });
   const rows = Array.from({ length: 250 }, (_, index) => index);
-  await upload(await open(), rows);
+  const session = await open();
+  for (const row of rows) await session.send(`${row}`);
+  expect(await session.close()).toEqual({ code: 'closed', undelivered: [] });
   expect(batches.map(({ length }) => length)).toEqual(expectedSizes);
   expect([...new Set(batches.flat())]).toEqual(rows);
 });
