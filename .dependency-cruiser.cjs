@@ -99,7 +99,7 @@ module.exports = {
   options: {
     // Rules see an import of a file that is not followed, but not of one that is excluded.
     doNotFollow: { path: '(^|/)(node_modules|dist)/' },
-    exclude: { path: '^examples/(05-run|chat|checkout|react)/' },
+    exclude: { path: '^examples/(05-run|chat|checkout|collector|react)/' },
     tsPreCompilationDeps: true,
     tsConfig: { fileName: 'tsconfig.json' },
     enhancedResolveOptions: {

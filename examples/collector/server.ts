@@ -1,0 +1,60 @@
+// Stores the readings of devices in PostgreSQL. Each device's totals are the state of its session.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { DatabaseError, Pool } from 'pg';
+import { PoolElement, type ServedSession } from 'rserpool';
+
+const database = new Pool({ connectionString: process.env['DATABASE_URL'], connectionTimeoutMillis: 5_000 });
+database.on('error', (error) => console.error(`An idle database connection failed: ${error.message}`));
+
+// A batch can run twice, so its rows may exist. The sum includes them, because the state does not yet.
+const insert = `
+  WITH batch AS (SELECT * FROM json_populate_recordset(NULL::readings, $1)),
+       inserted AS (INSERT INTO readings SELECT * FROM batch ON CONFLICT DO NOTHING)
+  SELECT sum(watt_hours) FROM batch`;
+
+/** Returns the rows' watt hours. It retries an outage until the session ends. */
+async function store(rows: object[], signal: AbortSignal): Promise<number> {
+  for (;;) {
+    try {
+      const result = await database.query<{ sum: string | null }>(insert, [JSON.stringify(rows)]);
+      return Number(result.rows[0]?.sum ?? 0);
+    } catch (error) {
+      // The SQLSTATE classes 22 and 23 are invalid data and violated constraints.
+      const isBadData = error instanceof DatabaseError && /^2[23]/.test(error.code ?? '');
+      if (isBadData) throw error;
+      console.error(`Retrying a batch: ${String(error)}`);
+      await sleep(1_000, undefined, { signal });
+    }
+  }
+}
+
+function rowOf(text: string): object {
+  const { device, line, reading } = JSON.parse(text);
+  return { ...JSON.parse(reading), device, line };
+}
+
+async function serve(session: ServedSession): Promise<void> {
+  const totals = session.state
+    ? JSON.parse(Buffer.from(session.state).toString())
+    : { version: 1, count: 0, wattHours: 0 };
+  if (totals.version !== 1) return session.reject(); // a newer server may be able to read it
+
+  for await (const batch of session.batches({ maxMessages: 100, maxWaitMs: 20 })) {
+    const texts = batch.map((message) => message.text());
+    const rows = texts.filter((text) => text !== 'totals').map(rowOf);
+    totals.wattHours += await store(rows, session.signal);
+    totals.count += rows.length;
+    const reply = texts.at(-1) === 'totals' ? `${totals.count} readings, ${totals.wattHours} Wh` : undefined;
+    await session.commit(batch, { state: Buffer.from(JSON.stringify(totals)), reply });
+  }
+}
+
+const server = await PoolElement.register({
+  pool: 'readings',
+  serve,
+  commits: true,
+  resumable: true,
+  healthy: () => database.query('SELECT FROM readings LIMIT 0').then(() => true),
+});
+process.once('SIGTERM', () => void server.drain(20_000).finally(() => database.end()));
+console.log('Serving the pool readings');
