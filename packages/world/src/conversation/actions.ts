@@ -7,7 +7,7 @@ import type { Names } from './names.ts';
 import { readCount, readDuration, readIdentifier, readPercent } from './quantities.ts';
 import { readPolicy } from './read-component.ts';
 import { readScriptedMessage } from './scripted-message.ts';
-import { askForMore, openSession } from './session-actions.ts';
+import { askForMore, openSession, saveSession } from './session-actions.ts';
 import type { Words } from './words.ts';
 
 type ActionReader = (words: Words, names: Names) => Action;
@@ -75,8 +75,15 @@ const verbs: Readonly<Record<string, ActionReader>> = {
     const user = names.read(words, 'user');
     words.expect('to');
     const pool = words.next('a pool handle');
+    const token = words.take('from') ? words.next('the name of a token') : undefined;
     const everyMs = words.take('every') ? readDuration(words) : undefined;
-    return { run: (world) => openSession(world, user, pool, everyMs) };
+    return { run: (world) => openSession(world, user, pool, everyMs, token) };
+  },
+  save: (words, names) => {
+    const user = names.read(words, 'user');
+    words.expect('as');
+    const token = words.next('the name of a token');
+    return { run: (world) => saveSession(world, user, token) };
   },
   ask: (words, names) => {
     const user = names.read(words, 'user');

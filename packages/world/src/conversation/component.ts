@@ -11,7 +11,13 @@ export type Component = { readonly name: string } & (
       readonly options: ElementProcessOptions & { readonly elementId: number };
       /** Elements that it recommends to its users. */
       readonly card: readonly string[];
+      readonly commits: boolean;
     }
-  | { readonly kind: 'user'; readonly options: UserProcessOptions; readonly session: UserSessionOptions }
+  | {
+      readonly kind: 'user';
+      readonly options: UserProcessOptions;
+      readonly session: UserSessionOptions;
+      readonly commits: boolean;
+    }
   | { readonly kind: 'peer' | 'client'; readonly options: ScriptedProcessOptions }
 );

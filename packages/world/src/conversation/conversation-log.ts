@@ -1,13 +1,15 @@
 import { PayloadProtocol } from '@rserpool/core';
 import type { DownReason, Message } from '@rserpool/core';
-import { decodeAsap, decodeEnrp, textFromBytes } from '@rserpool/wire';
+import { commitNoticeOfCause, decodeAsap, decodeEnrp, noticeOfCause, textFromBytes } from '@rserpool/wire';
 import type {
   AsapError,
   AsapMessage,
+  CommitNotice,
   EnrpError,
   EnrpMessage,
   MessageTransport,
   PoolHandle,
+  SessionNotice,
 } from '@rserpool/wire';
 import type { PoolWorld } from '../pool-world/pool-world.ts';
 import type { ProcessEvent, WorldObserver } from '../pool-world/world-observer.ts';
@@ -34,7 +36,8 @@ export interface RawMessage {
   readonly data: Uint8Array;
 }
 
-export type ConversationMessage = AsapMessage | EnrpMessage | ServiceMessage | RawMessage;
+export type ConversationMessage =
+  AsapMessage | EnrpMessage | SessionNotice | CommitNotice | ServiceMessage | RawMessage;
 export type ConversationEvent = ProcessEvent | ResolvedEvent;
 
 /** Something that happened. */
@@ -68,16 +71,20 @@ type Unstamped<E> = E extends LogEntry ? Omit<E, 'timeMs'> : never;
 export class ConversationLog {
   readonly entries: LogEntry[] = [];
   readonly #world: PoolWorld;
+  readonly #hasCommits: (name: string) => boolean;
   readonly #errorsUnderWay = new Map<string, number>();
 
-  constructor(world: PoolWorld) {
+  /** @param hasCommits says of a host whether its sessions have commits; their notices are shown by name, and not as ASAP errors */
+  constructor(world: PoolWorld, hasCommits: (name: string) => boolean) {
+    this.#hasCommits = hasCommits;
     this.#world = world;
     world.observers.push(this.#observer());
     world.network.observer = {
       onUndeliverable: (fromAddress, toAddress, message) => {
-        const type = typeOf(message);
+        const from = world.nameOf(fromAddress);
+        const type = typeOf(message, hasCommits(from));
         if (type === undefined) return;
-        this.add({ kind: 'lost', from: world.nameOf(fromAddress), to: world.nameOf(toAddress), type });
+        this.add({ kind: 'lost', from, to: world.nameOf(toAddress), type });
       },
       onConnection: (what, remote, { address }) => {
         if (what === 'up' || what === 'accept') return;
@@ -135,13 +142,14 @@ export class ConversationLog {
   #sessionMessage(from: string, to: string, message: Message): void {
     const control = message.payloadProtocolId === PayloadProtocol.asap ? decodeAsap(message.data) : undefined;
     if (control?.ok === true) {
-      this.add({ kind: 'sent', protocol: 'asap', from, to, message: control.message });
+      const notice = this.#hasCommits(from) ? noticeIn(control.message) : undefined;
+      this.add({ kind: 'sent', protocol: 'asap', from, to, message: notice ?? control.message });
     } else this.add({ kind: 'sent', protocol: 'service', from, to, message: serviceMessage(message.data) });
   }
 }
 
 /** Of a message as the network carries it: an object, or bytes. */
-function typeOf(message: unknown): string | undefined {
+function typeOf(message: unknown, hasCommits: boolean): string | undefined {
   if (typeof message !== 'object' || message === null) return undefined;
   if ('type' in message && typeof message.type === 'string') return message.type;
   if (!('data' in message && message.data instanceof Uint8Array && 'payloadProtocolId' in message))
@@ -149,7 +157,13 @@ function typeOf(message: unknown): string | undefined {
   const { data, payloadProtocolId } = message;
   if (payloadProtocolId === PayloadProtocol.unspecified) return serviceMessage(data).type;
   const result = payloadProtocolId === PayloadProtocol.enrp ? decodeEnrp(data) : decodeAsap(data);
-  return result.ok ? result.message.type : 'bytes';
+  if (!result.ok) return 'bytes';
+  return ((hasCommits ? noticeIn(result.message) : undefined) ?? result.message).type;
+}
+
+function noticeIn(message: AsapMessage | EnrpMessage): SessionNotice | CommitNotice | undefined {
+  const cause = message.type === 'error' ? message.causes[0] : undefined;
+  return cause && (commitNoticeOfCause(cause) ?? noticeOfCause(cause));
 }
 
 function serviceMessage(data: Uint8Array): ServiceMessage {

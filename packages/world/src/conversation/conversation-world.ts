@@ -1,3 +1,4 @@
+import type { SavedSession } from '@rserpool/core/internal';
 import { messageText } from '@rserpool/wire';
 import type { PoolElementParameter } from '@rserpool/wire';
 import type { ElementProcess } from '../pool-world/element-process.ts';
@@ -39,6 +40,8 @@ export class ConversationWorld implements MessageContext {
   readonly conversation: Conversation;
   readonly world: PoolWorld;
   readonly log: ConversationLog;
+  /** The saved sessions by their names. They survive their users, as on a disk. */
+  readonly tokens = new Map<string, SavedSession>();
   readonly #omitted: ReadonlySet<string>;
   /** Names by identifier, of all that ever had one. */
   readonly #registrarNames = new Map<number, string>();
@@ -60,7 +63,10 @@ export class ConversationWorld implements MessageContext {
         ...(connectTimeoutMs === undefined ? {} : { connectTimeoutMs }),
       },
     });
-    this.log = new ConversationLog(this.world);
+    this.log = new ConversationLog(this.world, (name) => {
+      const component = conversation.components.get(name);
+      return component !== undefined && 'commits' in component && component.commits;
+    });
     for (const [name, addresses] of conversation.hosts) this.world.addHost(name, addresses);
     for (const component of conversation.components.values()) {
       this.world.addressesOf(component.name); // in the order of the file

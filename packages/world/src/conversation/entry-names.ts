@@ -2,10 +2,14 @@ import { asapMessages, enrpMessages } from '@rserpool/wire';
 import { keysOf } from './keys-of.ts';
 import type { ConversationEvent, ConversationMessage } from './conversation-log.ts';
 
+/** Of sessions with commits. */
+const notices = ['hello', 'welcome', 'commit', 'end-of-messages', 'receipt', 'closing-ack'] as const;
+
 /** Names of messages. */
 export const messageTypes: readonly ConversationMessage['type'][] = [
   ...keysOf(asapMessages),
   ...keysOf(enrpMessages),
+  ...notices,
   'request',
   'answer',
   'data',
@@ -66,6 +70,7 @@ export const groups = {
   'keep-alive': ['endpoint-keep-alive', 'endpoint-keep-alive-ack'],
   /** Everything between users and elements. */
   sessions: [
+    ...notices,
     'request',
     'answer',
     'cookie',

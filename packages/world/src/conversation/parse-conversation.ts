@@ -32,7 +32,9 @@ export const headWords = [
   'when',
 ] as const;
 
-const reserved = new Set(['views', 'not', 'none', 'but', 'as', 'by', 'to', 'on', ...verbNames]);
+/** Files of release 0.7 may have a component that is named 'save'. */
+const reservedVerbs = verbNames.filter((verb) => verb !== 'save');
+const reserved = new Set(['views', 'not', 'none', 'but', 'as', 'by', 'to', 'on', ...reservedVerbs]);
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 

@@ -7,6 +7,8 @@ import {
 } from '@rserpool/core';
 import { parsePolicy } from '@rserpool/wire';
 import type { Policy } from '@rserpool/wire';
+import { CommittingService } from '../pool-world/committing-service.ts';
+import type { ServiceContext } from '../pool-world/counting-service.ts';
 import type { Component } from './component.ts';
 import { componentKinds } from './names.ts';
 import type { ComponentKind, Names } from './names.ts';
@@ -76,8 +78,9 @@ function readElement(words: Words, name: string, names: Names): Component {
   let pool: string | undefined;
   let policy: Policy = { name: 'round-robin' };
   let serviceTimeMs = { min: 0, max: 0 };
-  const values = new OptionValues();
+  const [values, mode] = [new OptionValues(), new OptionValues()];
   const elementId = readAll(words, names, 'element', name, {
+    ...mode.readers({ commits: false, resumable: false }),
     ...values.readers({ ...clientDefaults, ...elementDefaults, maxRetryDelayMs: 0 }),
     pool: () => (pool = words.next('a pool handle')),
     policy: () => (policy = readPolicy(words)),
@@ -90,19 +93,28 @@ function readElement(words: Words, name: string, names: Names): Component {
   });
   if (pool === undefined) words.fail(`the option 'pool'`);
   const options = { ...values.numbers, ...values.flags, pool, policy, registrars, serviceTimeMs, elementId };
-  return { kind: 'element', name, options, card };
+  const { commits = false, resumable = false } = mode.flags;
+  if (resumable && !commits) words.fail(`the option 'commits', which 'resumable' needs`);
+  if (!commits) return { kind: 'element', name, options, card, commits };
+  const { rejectProbability = 0, handOverProbability = 0 } = values.numbers;
+  if (card.length > 0 || rejectProbability > 0 || handOverProbability > 0)
+    words.failLast(`'commits' does not work with 'card', 'reject-probability' or 'hand-over-probability'`);
+  const service = (context: ServiceContext): CommittingService => new CommittingService(context, resumable);
+  return { kind: 'element', name, options: { ...options, service }, card, commits };
 }
 
 function readUser(words: Words, name: string, names: Names): Component {
   let registrars = names.all('registrar');
-  const [values, session] = [new OptionValues(), new OptionValues()];
+  const [values, session, mode] = [new OptionValues(), new OptionValues(), new OptionValues()];
   readAll(words, names, 'user', name, {
+    ...mode.readers({ commits: false }),
     ...session.readers(sessionDefaults),
     ...values.readers({ ...clientDefaults, ...poolUserDefaults, items: 0, maxRetryDelayMs: 0 }),
     registrars: () => (registrars = names.readSome(words, 'registrar', 'peer')),
   });
   const options = { ...values.numbers, ...values.flags, registrars };
-  return { kind: 'user', name, options, session: { ...session.numbers, ...session.flags } };
+  const { commits = false } = mode.flags;
+  return { kind: 'user', name, options, session: { ...session.numbers, ...session.flags }, commits };
 }
 
 function readScripted(words: Words, kind: 'peer' | 'client', name: string, names: Names): Component {

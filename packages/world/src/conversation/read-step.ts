@@ -27,9 +27,11 @@ export class StepReader {
       case 'after': {
         const when = this.#readMoment(words, word);
         words.expect(':');
-        const step = isVerb(words.peek)
-          ? ({ kind: 'do', when, action: readAction(words, names) } as const)
-          : ({ kind: 'check', when, condition: readCondition(words, names, verbNames) } as const);
+        const isName = names.kindOf(words.peek ?? '') !== undefined;
+        const step =
+          isVerb(words.peek) && !isName
+            ? ({ kind: 'do', when, action: readAction(words, names) } as const)
+            : ({ kind: 'check', when, condition: readCondition(words, names, verbNames) } as const);
         words.end();
         return { ...place, ...step };
       }

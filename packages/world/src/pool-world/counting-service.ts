@@ -63,6 +63,8 @@ export interface ServiceContext extends Required<CountingServiceOptions> {
   readonly host: VirtualHost;
   readonly random: RandomStream;
   readonly poolHandle: PoolHandle;
+  /** Undefined if the element draws its own. */
+  readonly elementId?: number;
   readonly seal: CookieSeal;
   readonly history: CookieHistory | undefined;
   readonly emit: (event: ServiceEvent) => void;

@@ -10,6 +10,7 @@ import type {
   SessionEngine,
   SessionHandler,
 } from '@rserpool/core';
+import { CommitSessionEngine } from '@rserpool/core/internal';
 import { connectionName, numbered, requestMessage } from './request-message.ts';
 import type { MessageShape } from './request-message.ts';
 
@@ -47,8 +48,10 @@ export type ApplicationEvent =
       readonly failed: readonly number[];
     };
 
-/** An application that sends numbered requests, and all that are open again after a failover. */
-export class NumberedRequests implements SessionHandler {
+export type AnySessionEngine = SessionEngine | CommitSessionEngine;
+
+/** An application that sends numbered requests, and all that are open again after a failover, unless its session has commits. */
+export class NumberedRequests<Engine extends AnySessionEngine = AnySessionEngine> implements SessionHandler {
   readonly number: number;
   /** Names it in its requests; unique in its world. */
   readonly lineage: string;
@@ -56,7 +59,7 @@ export class NumberedRequests implements SessionHandler {
   shape: MessageShape = {};
   readonly #emit: (event: ApplicationEvent) => void;
   readonly #open = new Set<number>();
-  #session: SessionEngine | undefined;
+  #session: Engine | undefined;
   /** The user's end of the last connection, as it began: its machine may lose addresses. */
   #via = '';
   #asked = 0;
@@ -92,7 +95,7 @@ export class NumberedRequests implements SessionHandler {
     return this.#connected;
   }
 
-  get session(): SessionEngine {
+  get session(): Engine {
     if (this.#session === undefined) throw new Error('numbered requests: used before `start`');
     return this.#session;
   }
@@ -102,8 +105,10 @@ export class NumberedRequests implements SessionHandler {
     this.#via = connectionName(association.local);
   }
 
-  start(session: SessionEngine): void {
+  /** A resumed session continues after its position, which is the number of its last committed request. */
+  start(session: Engine): void {
     this.#session = session;
+    if (session instanceof CommitSessionEngine) this.#asked = Number(session.position ?? 0);
     session.open();
   }
 
@@ -112,7 +117,7 @@ export class NumberedRequests implements SessionHandler {
     const request = ++this.#asked;
     this.#open.add(request);
     this.#emit({ type: 'request-sent', session: this.number, request });
-    if (this.#connected) this.#send(request);
+    if (this.#connected || this.#hasCommits) this.#send(request);
   }
 
   onOpen({ elementId }: SessionElement): void {
@@ -158,13 +163,20 @@ export class NumberedRequests implements SessionHandler {
     this.#emit({ type: 'session-closed', session: this.number, reason: code, failed });
   }
 
+  /** Such a session keeps each request until it is committed, and resends it by itself. */
+  get #hasCommits(): boolean {
+    return this.#session instanceof CommitSessionEngine;
+  }
+
   #sendOpen(): void {
     this.#connected = true;
+    if (this.#hasCommits) return;
     for (const request of this.#open) this.#send(request);
   }
 
   #send(request: number): void {
-    this.session.send(requestMessage(request, this.lineage, this.shape));
+    const message = requestMessage(request, this.lineage, this.shape);
+    this.session.send(this.#hasCommits ? { ...message, position: request } : message);
     this.session.awaitReply(true);
   }
 }

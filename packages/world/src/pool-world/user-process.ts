@@ -6,9 +6,12 @@ import type {
   SessionEngineOptions,
   SessionHandler,
 } from '@rserpool/core';
+import { CommitSessionEngine } from '@rserpool/core/internal';
+import type { SavedSession } from '@rserpool/core/internal';
 import { poolHandle } from '@rserpool/wire';
 import type { AsapMessage } from '@rserpool/wire';
 import { NumberedRequests } from './numbered-requests.ts';
+import type { AnySessionEngine } from './numbered-requests.ts';
 import type { PoolWorld } from './pool-world.ts';
 import { asapPort } from './registrar-process.ts';
 import { tappedConnector } from './tapped-channel.ts';
@@ -62,17 +65,17 @@ export class UserProcess extends WorldProcess {
     return this.#opened[session - 1]?.options ?? {};
   }
 
-  openSession(pool: string, options: UserSessionOptions = {}): NumberedRequests {
-    const number = this.sessions.length + 1;
-    const lineage = `${this.name}/${this.incarnation}/${number}`;
-    const application = new NumberedRequests(number, lineage, (event) => this.emit(event));
-    const session = this.newSession(pool, options, application, (association) =>
-      application.connectionOpened(association),
+  openSession(pool: string, options: UserSessionOptions = {}): NumberedRequests<SessionEngine> {
+    return this.#open(pool, options, (settings, application) => new SessionEngine(settings, application));
+  }
+
+  /** @param saved the session that it resumes */
+  openCommitSession(pool: string, options: UserSessionOptions, saved?: SavedSession): NumberedRequests {
+    return this.#open(
+      pool,
+      options,
+      (settings, application) => new CommitSessionEngine({ ...settings, saved }, application),
     );
-    this.sessions.push(application);
-    this.#opened.push({ pool, options });
-    application.start(session);
-    return application;
   }
 
   /** A session for an application of another kind, which opens it. @param onConnection is called for each attempt to connect to an element */
@@ -82,23 +85,51 @@ export class UserProcess extends WorldProcess {
     application: SessionHandler,
     onConnection: (association: Association) => void = () => undefined,
   ): SessionEngine {
-    const port = this.world.sessions.port(this.node);
-    const connectElement: SessionEngineOptions['connectElement'] = (remote, handler) => {
-      const association = this.tapped(port.connect(remote, handler));
-      onConnection(association);
-      return association;
-    };
-    const { host, engine: selector } = this;
-    return new SessionEngine(
-      { ...options, host, poolHandle: poolHandle(pool), selector, connectElement },
-      application,
-    );
+    return new SessionEngine(this.#settings(pool, options, onConnection), application);
   }
 
   /** Opens associations to elements, for a client of another protocol. The world's observers see what is sent on them. */
   newConnector(): ElementConnector {
     const port = this.world.sessions.port(this.node);
     return (remote, handler) => this.tapped(port.connect(remote, handler));
+  }
+
+  #open<Engine extends AnySessionEngine>(
+    pool: string,
+    options: UserSessionOptions,
+    newEngine: (settings: SessionEngineOptions, application: SessionHandler) => Engine,
+  ): NumberedRequests<Engine> {
+    const number = this.sessions.length + 1;
+    const lineage = `${this.name}/${this.incarnation}/${number}`;
+    const application = new NumberedRequests<Engine>(number, lineage, (event) => this.emit(event));
+    const settings = this.#settings(pool, options, (association) =>
+      application.connectionOpened(association),
+    );
+    const session = newEngine(settings, application);
+    this.sessions.push(application);
+    this.#opened.push({ pool, options });
+    application.start(session);
+    return application;
+  }
+
+  #settings(
+    pool: string,
+    options: UserSessionOptions,
+    onConnection: (association: Association) => void,
+  ): SessionEngineOptions {
+    const connect = this.newConnector();
+    const connectElement: ElementConnector = (remote, handler) => {
+      const association = connect(remote, handler);
+      onConnection(association);
+      return association;
+    };
+    return {
+      ...options,
+      host: this.host,
+      poolHandle: poolHandle(pool),
+      selector: this.engine,
+      connectElement,
+    };
   }
 
   #hearAnnounces(end: WiringEnd<AsapMessage>): void {
