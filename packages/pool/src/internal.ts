@@ -13,6 +13,7 @@ export { isOwnHost } from './http/own-host.ts';
 export { serveProbes } from './http/probe-endpoint.ts';
 export { registrarProbes } from './http/registrar-probes.ts';
 export { callAuditEvents, consoleLog } from './log.ts';
+export { applicationMessage, incomingMessages } from './messages/application-message.ts';
 export { hostAndPortText, parseHostAndPort } from './network/host-and-port.ts';
 export type { HostAndPort } from './network/host-and-port.ts';
 export {
@@ -58,6 +59,7 @@ export {
   policyExportsOf,
 } from './policies/policy-module.ts';
 export { PolicyReporter, reportedPolicy, statusWithoutSessions } from './policies/policy-reporter.ts';
+export { Batches } from './pool-element/batches.ts';
 export { poolElementChecks } from './pool-element/pool-element-options.ts';
 export { portProblem } from './pool-element/port-probe.ts';
 export type { ServerAddress } from './pool-element/port-probe.ts';

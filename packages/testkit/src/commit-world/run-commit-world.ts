@@ -7,9 +7,10 @@ import type { ClientKind } from './chain-client.ts';
 import { chainService } from './chain-service.ts';
 import { noCommitCounts } from './chain.ts';
 import type { CommitCounts } from './chain.ts';
+import type { SourceCounts } from './source-counts.ts';
 
 export interface CommitWorldResult {
-  readonly counts: CommitCounts & { readonly events: number };
+  readonly counts: CommitCounts & SourceCounts & { readonly events: number };
   /** The same for two runs that were alike. */
   readonly digest: string;
 }
@@ -17,15 +18,33 @@ export interface CommitWorldResult {
 /** Without faults, every session must end in this time. */
 const settlingMs = 120_000;
 
+const keyDeliveries = ['restart', 'reload', 'reload-same-id'] as const;
+
 /**
  * Sessions with commits, under the faults of the call worlds. Each final state must include every message once and in order, except those
- * that the client was told are not committed. Every fourth world uses our own SCTP, with packet loss.
+ * that the client was told are not committed. A second world then has tokens, batches and key rotations. Every fourth seed uses our own SCTP,
+ * with packet loss.
  * @throws WorldViolation when a promise is broken
  */
-export function runCommitWorld(
+export async function runCommitWorld(
   seed: number,
   { seconds = 40, observer }: CallWorldOptions = {},
-): CommitWorldResult {
+): Promise<CommitWorldResult> {
+  const chains = newWorld(seed, observer);
+  const run = new CommitWorld(chains);
+  run.disturb(seconds * 1_000);
+  run.settle();
+  run.upgrade();
+
+  const { runSourceWorld } = await import('./source-world.ts'); // it needs the library, which takes time to load
+  const sources = newWorld(seed, observer);
+  const delivery = keyDeliveries[seed % keyDeliveries.length] ?? 'reload';
+  const sourceCounts = await runSourceWorld(sources, delivery, seconds * 1_000);
+  const counts = { ...run.counts, ...sourceCounts, events: chains.clock.eventsRun + sources.clock.eventsRun };
+  return { counts, digest: JSON.stringify([counts, chains.clock.nowMs, sources.clock.nowMs]) };
+}
+
+function newWorld(seed: number, observer: CallWorldOptions['observer']): PoolWorld {
   const overSctp = seed % 4 === 0;
   const world = new PoolWorld({
     seed,
@@ -33,12 +52,7 @@ export function runCommitWorld(
     network: { failureDetectionMs: 2_500, connectTimeoutMs: 800, quality: { loss: overSctp ? 0.01 : 0 } },
   });
   if (observer !== undefined) world.observers.push(observer(world));
-  const run = new CommitWorld(world);
-  run.disturb(seconds * 1_000);
-  run.settle();
-  run.upgrade();
-  const counts = { ...run.counts, events: world.clock.eventsRun };
-  return { counts, digest: JSON.stringify([counts, world.clock.nowMs]) };
+  return world;
 }
 
 class CommitWorld {
