@@ -1,12 +1,14 @@
 import type { Mutation } from './mutation.ts';
 
+const batches = 'pool-element/batches.ts';
 const engine = 'session/commits/commit-session-engine.ts';
 const failures = 'session/commits/commit-failures.ts';
 const link = 'session/commits/commit-link.ts';
 const log = 'session/commits/commit-log.ts';
+const resealed = 'session/cookies/resealed-cookie.ts';
 const server = 'session/commits/served-commit-session.ts';
 
-/** Of `core/src/session/commits`. */
+/** Of `core/src/session/commits`, and of what it needs for key rotations and batches. */
 export const commitMutations: readonly Mutation[] = [
   {
     name: 'cookie-before-reply',
@@ -154,5 +156,185 @@ export const commitMutations: readonly Mutation[] = [
     file: server,
     from: "if (this.hasEnded) return 'ended';",
     to: "if (this.#state !== 'open') return 'ended';",
+  },
+  {
+    name: 'position-not-committed',
+    broken: 'a commit leaves the position as it is',
+    file: log,
+    from: 'this.position = (message as PositionedMessage).position ?? this.position;',
+    to: '',
+  },
+  {
+    name: 'position-of-first-in-batch',
+    broken: "the position is that of a batch's first message",
+    file: log,
+    from: 'this.position = (message as PositionedMessage)',
+    to: 'if (requests.length === 0) this.position = (message as PositionedMessage)',
+  },
+  {
+    name: 'position-erased',
+    broken: 'a message without a position erases the last one',
+    file: log,
+    from: '.position ?? this.position;',
+    to: '.position;',
+  },
+  {
+    name: 'position-zero-ignored',
+    broken: 'the position 0 counts as none',
+    file: log,
+    from: '.position ?? this.position;',
+    to: '.position || this.position;',
+  },
+  {
+    name: 'position-not-resumed',
+    broken: "a resumed session forgets its token's position",
+    file: engine,
+    from: 'this.#log.position = saved?.position;',
+    to: '',
+  },
+  {
+    name: 'token-cookie-dropped',
+    broken: "a resumed session starts without its token's state",
+    file: engine,
+    from: 'saved?.cookie !== undefined && !this.cookie.store(saved.cookie)',
+    to: 'false',
+  },
+  {
+    name: 'resumed-unconfirmed',
+    broken: 'a resumed session opens before a server has accepted its state',
+    file: link,
+    from: 'if (isResuming && cookie !== undefined) {',
+    to: 'if (false) {',
+  },
+  {
+    name: 'resumed-at-any-server',
+    broken: 'a session resumes at a server that is not resumable',
+    file: link,
+    from: 'isResuming && welcome.resumable !== true',
+    to: 'false',
+  },
+  {
+    name: 'token-not-confirmed',
+    broken: 'a resumable server confirms only the cookies that it replaces',
+    file: server,
+    from: 'cookie !== undefined || this.#welcome.resumable === true',
+    to: 'cookie !== undefined',
+  },
+  {
+    name: 'refused-token-starts-empty',
+    broken: 'a server continues without the state that it has refused',
+    file: server,
+    from: 'this.reject(CauseCode.securityRejection);',
+    to: 'this.#sendCommit(0, undefined, undefined);',
+  },
+  {
+    name: 'refusal-not-recognised',
+    broken: 'a refused state looks like a full server',
+    file: link,
+    from: "isAboutCookie ? 'state-refused' : 'rejected'",
+    to: "'rejected'",
+  },
+  {
+    name: 'no-reseal-at-key-change',
+    broken: 'an idle session that stays at its server keeps the old key',
+    file: server,
+    from: 'if (this.hasEnded || this.#clientCookie === undefined) return;',
+    to: 'return;',
+  },
+  {
+    name: 'no-reseal-at-restore',
+    broken: 'an idle session that moves keeps the old key',
+    file: server,
+    from: 'const cookie = this.#resealed(restored);',
+    to: 'const cookie = undefined;',
+  },
+  {
+    name: 'restored-cookie-not-kept',
+    broken: 'a server cannot reseal a cookie that another one has issued',
+    file: server,
+    from: 'this.#keepCookie(restored);',
+    to: '',
+  },
+  {
+    name: 'outdated-cookie-resealed',
+    broken: 'a server reseals the cookie that it has restored, instead of its last one',
+    file: server,
+    from: '      this.#keepCookie(cookie);\n',
+    to: '',
+  },
+  {
+    name: 'resealed-cookie-ignored',
+    broken: 'the client keeps its cookie when it gets one with the new key',
+    file: engine,
+    from: 'this.cookie.replace(cookie)',
+    to: 'true',
+  },
+  {
+    name: 'reseal-resets-age',
+    broken: "a new key resets the age of the client's cookie",
+    file: engine,
+    from: 'this.cookie.replace(cookie)',
+    to: 'this.cookie.store(cookie)',
+  },
+  {
+    name: 'reseal-renews-date',
+    broken: 'a new key extends maxAgeMs',
+    file: resealed,
+    from: 'datedMs: header.issuedAtMs,',
+    to: '',
+  },
+  {
+    name: 'reseal-counts-sequence',
+    broken: 'a resealed cookie gets the next sequence number',
+    file: resealed,
+    from: 'sequence: header.sequence,',
+    to: 'sequence: header.sequence + 1,',
+  },
+  {
+    name: 'keys-compared-by-id',
+    broken: 'a new key with the id of the old one is not noticed',
+    file: resealed,
+    from: 'hasCurrentId && (current === seal || current.open(cookie, pool).ok)',
+    to: 'hasCurrentId',
+  },
+  {
+    name: 'batch-without-timer',
+    broken: 'a partial batch waits forever',
+    package: 'pool',
+    file: batches,
+    from: 'if (batch.length === 1) timer',
+    to: 'if (false) timer',
+  },
+  {
+    name: 'batch-too-long',
+    broken: 'a batch has one message more than maxMessages',
+    package: 'pool',
+    file: batches,
+    from: 'batch.length < maxMessages',
+    to: 'batch.length <= maxMessages',
+  },
+  {
+    name: 'empty-batch',
+    broken: 'the end of the messages yields an empty batch',
+    package: 'pool',
+    file: batches,
+    from: 'batch.length === 0 || this.#source.isCutOff()',
+    to: 'this.#source.isCutOff()',
+  },
+  {
+    name: 'partial-batch-dropped',
+    broken: 'only full batches are yielded',
+    package: 'pool',
+    file: batches,
+    from: 'if (message === undefined) break;',
+    to: 'if (message === undefined) { timer?.cancel(); return done; }',
+  },
+  {
+    name: 'batch-after-the-end',
+    broken: 'a batch is yielded although no commit would count',
+    package: 'pool',
+    file: batches,
+    from: 'batch.length === 0 || this.#source.isCutOff()',
+    to: 'batch.length === 0',
   },
 ];
