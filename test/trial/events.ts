@@ -43,8 +43,18 @@ export interface ChainCounts {
   readonly failoversInClose: number;
 }
 
+/** A step of a feed, whose session outlives its client. A feed is opened again in each life, and verified by its final state. */
+export interface FeedStep {
+  readonly event: 'feed';
+  readonly stage: 'opened' | 'committed' | 'verified';
+  readonly name: string;
+  /** The number of rows in its state. */
+  readonly position: number;
+}
+
 export type Report =
   | Proxied
+  | FeedStep
   | ({ readonly event: 'chain' } & ChainCounts)
   /** A web server has got the head of such a request. */
   | { readonly event: 'arrived'; readonly id: string }

@@ -28,6 +28,7 @@ export async function install(folder: string, source = root): Promise<void> {
       'chain-client',
       'chain-server',
       'client',
+      'collector',
       'monitor',
       'server',
       'partition-client',

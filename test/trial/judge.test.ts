@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
+import type { FeedStep } from './events.ts';
 import {
   failedShareProblems,
+  feedCounts,
+  feedProblems,
   maxFailedPercent,
   growthProblems,
   ledgerProblems,
@@ -87,4 +90,16 @@ test('registrars agree if each knows all living components and the same homes', 
   expect(problem(view(1, 2, 1), view(2, 1, 1, 8))).toBe('registrar 2: expected elements 7, got 8');
   expect(problem(view(1, 2, 3), view(2, 1, 3))).toBe('the home of element 7 is dead');
   expect(problem(view(1, 2, 1), view(2, 1, 2))).toContain('differ in the homes');
+});
+
+test('a feed must be verified in its last life, and only a start with rows is a resumption', () => {
+  const stepsOf = (name: string, ...steps: [FeedStep['stage'], number][]): FeedStep[] =>
+    steps.map(([stage, position]) => ({ event: 'feed', name, stage, position }));
+  const steps = [
+    ...stepsOf('rewound', ['opened', 0], ['committed', 50], ['opened', 25], ['verified', 90]),
+    ...stepsOf('restarted', ['opened', 0], ['committed', 25], ['opened', 0], ['verified', 90]),
+    ...stepsOf('forgotten', ['opened', 0], ['committed', 25], ['opened', 25]),
+  ];
+  expect(feedProblems(steps)).toEqual(['forgotten has not reached the right state']);
+  expect(feedCounts(steps)).toEqual({ feeds: 3, resumptions: 2, rewinds: 1 });
 });

@@ -1,7 +1,7 @@
 // Judges the end of a run. `blame.ts` judges what happens on the way.
 import { z } from 'zod';
 import type { DemoUserResult } from '../../packages/demo/src/demo-result.ts';
-import type { Memory } from './events.ts';
+import type { FeedStep, Memory } from './events.ts';
 
 /** There is always a healthy element, so a session without a reply for half a minute hangs. */
 const maxAnswerMs = 30_000;
@@ -73,6 +73,28 @@ export function ledgerProblems(
       `${unclaimed.size} charges have no receipt, allowed ${unanswered}: ${[...unclaimed.keys()].slice(0, 5).join(' ')}`,
     );
   return problems;
+}
+
+/** The collector checks a feed's state at its end, so a feed that a kill has made it forget would escape the check. */
+export function feedProblems(steps: readonly FeedStep[]): readonly string[] {
+  const lastStages = new Map(steps.map(({ name, stage }) => [name, stage]));
+  return [...lastStages]
+    .filter(([, stage]) => stage !== 'verified')
+    .map(([name]) => `${name} has not reached the right state`);
+}
+
+/** `resumptions` have started with rows in their state. Of these, `rewinds` had fewer than an earlier life had seen committed. */
+export function feedCounts(steps: readonly FeedStep[]): Record<'feeds' | 'resumptions' | 'rewinds', number> {
+  const positions = new Map<string, number>();
+  const counts = { resumptions: 0, rewinds: 0 };
+  for (const { name, stage, position } of steps) {
+    if (stage === 'opened' && position > 0) {
+      counts.resumptions++;
+      if (position < (positions.get(name) ?? 0)) counts.rewinds++;
+    }
+    positions.set(name, position);
+  }
+  return { feeds: positions.size, ...counts };
 }
 
 /** What `rserpool dump --json` prints. */

@@ -12,6 +12,8 @@ import { JobTraffic } from './job-traffic.ts';
 import { Journal } from './journal.ts';
 import {
   failedShareProblems,
+  feedCounts,
+  feedProblems,
   growthProblems,
   ledgerProblems,
   maxFailedPercent,
@@ -19,7 +21,7 @@ import {
   viewProblem,
 } from './judge.ts';
 import { until } from './member.ts';
-import { calmMs, schedule, slowHost } from './schedule.ts';
+import { calmMs, faultText, schedule, slowHost } from './schedule.ts';
 import type { Traffic, Transport } from './schedule.ts';
 import { Site, registrarId } from './site.ts';
 
@@ -169,6 +171,7 @@ function finalProblems(site: Site, history: History): readonly string[] {
     ...site.of('ping').flatMap((ping) => userProblems(demoUserSummary(ping.name, ping.last('summary')))),
     ...ledgerProblems(site.charges(), receipts, unknownOrders),
     ...failedShareProblems(failed, operations),
+    ...feedProblems(reportsOf(history, 'feed')),
   ];
 }
 
@@ -240,6 +243,9 @@ function commitCountsOf(history: History) {
     withdrawn: sumOf('withdrawn'),
     failovers: sumOf('failovers'),
     failoversInClose: sumOf('failoversInClose'),
+    collectorKills: history.faults.filter(({ fault }) => faultText(fault).startsWith('kill collector'))
+      .length,
+    ...feedCounts(reportsOf(history, 'feed')),
     errors,
     starved,
   };

@@ -4,7 +4,7 @@ import { Draw } from './draw.ts';
 export const transports = ['tls', 'tcp', 'sctp-udp'] as const;
 export type Transport = (typeof transports)[number];
 
-/** With 'commits', the only pool has sessions with commits. Otherwise there are calls, HTTP requests, pings and jobs. */
+/** With 'commits', all pools have sessions with commits. Otherwise there are calls, HTTP requests, pings and jobs. */
 export type Traffic = 'mixed' | 'commits';
 
 export const hosts = [1, 2, 3] as const;
@@ -12,6 +12,9 @@ export const slowHost = 3;
 /** Each host has a server of each. */
 export const services = ['carts', 'payments', 'files', 'ping-pong'] as const;
 export const clientHosts = [1, 2] as const;
+/** With 'commits', it has the client that resumes its sessions after a kill. */
+export const collectorHost = 2;
+export const collectorKillsPerRound = 12;
 /** Nothing is killed there but the registrar, so that growth has time to show. */
 const lastingHost = 1;
 /** Has the proxy and the gateway, which its client uses. */
@@ -159,7 +162,18 @@ function roundOf(
   return [
     ...tracks.filter((track) => track.every(({ on }) => on !== 'server' && on !== 'machine')),
     ...chainServers,
+    collectorKills(draw, fromMs),
   ];
+}
+
+/** The collector is back within a second, while the servers may still hold the sessions of its last life. */
+function collectorKills(draw: Draw, startMs: number): Track {
+  return drawSlots(draw, Array<'kill'>(collectorKillsPerRound).fill('kill'), startMs).map((slot) => ({
+    ...slot,
+    durationMs: draw.integer(0, 1_000),
+    on: 'client',
+    member: `collector-${collectorHost}`,
+  }));
 }
 
 export function faultText(fault: Fault): string {

@@ -9,7 +9,16 @@ import type { Journal } from './journal.ts';
 import { viewSchema } from './judge.ts';
 import type { RegistrarView } from './judge.ts';
 import { Member } from './member.ts';
-import { clientHosts, frontHost, hosts, machineHosts, runHost, services, slowHost } from './schedule.ts';
+import {
+  clientHosts,
+  collectorHost,
+  frontHost,
+  hosts,
+  machineHosts,
+  runHost,
+  services,
+  slowHost,
+} from './schedule.ts';
 import type { Traffic, Transport } from './schedule.ts';
 import { ports } from './traffic/web-service.ts';
 
@@ -19,15 +28,15 @@ carts use payments
 payments serve payments
 files serve files folders Web
 ping-pong serve PingPongPool
-chains serve chains
-web use chains carts files folders PingPongPool Web
+chains serve chains rows
+web use chains rows carts files folders PingPongPool Web
 machine serve ScriptingPool
 run use ScriptingPool
 operator operate
 `;
 const poolsOf = {
   carts: ['carts'],
-  chains: ['chains'],
+  chains: ['chains', 'rows'],
   payments: ['payments'],
   files: ['files', 'folders', 'Web'],
   'ping-pong': ['PingPongPool'],
@@ -150,11 +159,16 @@ export class Site {
   }
 
   #addCommitTraffic(): void {
-    const { seed } = this.#options;
+    const { seed, folder } = this.#options;
     for (const host of hosts) this.#add('server', 'chains', host, () => ['chain-server.js']);
     let lives = 0;
     for (const host of clientHosts)
       this.#add('client', 'client', host, () => ['chain-client.js', String(seed), `life ${++lives}`]);
+    this.#add('client', 'collector', collectorHost, () => [
+      'collector.js',
+      String(seed),
+      join(folder, 'lane'),
+    ]);
   }
 
   #addMixedTraffic(): void {

@@ -8,7 +8,7 @@ import type { TestContext } from 'vitest';
 import { whyNoNetworks } from '@rserpool/testkit/lan';
 import { install } from './install.ts';
 import { runTrial } from './run-trial.ts';
-import { transports } from './schedule.ts';
+import { collectorKillsPerRound, transports } from './schedule.ts';
 import type { Transport } from './schedule.ts';
 
 const only = process.env['TRIAL_TRANSPORT'];
@@ -57,8 +57,11 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('tc', 'nft', 'flock')))('t
         signal,
       });
       if (failure !== undefined) expect.fail(failure);
-      for (const name of ['messages', 'withdrawn', 'failovers', 'failoversInClose'])
+      for (const name of ['messages', 'withdrawn', 'failovers', 'failoversInClose', 'feeds', 'rewinds'])
         expect(counts[name], name).toBeGreaterThan(0);
+      expect(counts['collectorKills']).toBe(collectorKillsPerRound);
+      // A life resumes up to eight feeds, or none if other faults keep it from all servers.
+      expect(counts['resumptions']).toBeGreaterThanOrEqual(collectorKillsPerRound / 2);
     },
   );
 });

@@ -1,23 +1,34 @@
 // Serves sessions with commits. Like `serve`, it drains at SIGTERM, and then lets the signal end the process.
 import { once } from 'node:events';
 import { PoolElement } from 'rserpool';
+import type { PoolElementOptions } from 'rserpool';
 import { report } from '../events.ts';
 import { chainPool, serveChain } from '../traffic/chain-service.ts';
 import { patienceMs } from '../traffic/examiner.ts';
+import { rowPool, serveRows } from '../traffic/row-service.ts';
 import { printLog, workReporter } from './observed.ts';
 
-const onWork = workReporter(chainPool);
+const [onChainWork, onRowWork] = [workReporter(chainPool), workReporter(rowPool)];
 const key = process.env['RSERPOOL_KEY']; // over TLS, the credential has the key
-const element = await PoolElement.register({
-  pool: chainPool,
+const common = {
   commits: true,
-  serve: (session) => serveChain(session, onWork),
   cookies: key === undefined ? undefined : { keys: new Map([[1, Buffer.from(key, 'hex')]]), sealingKeyId: 1 },
   log: printLog,
   timeoutMs: patienceMs, // all registrars may be down
-});
+};
+// Only one pool is resumable, so that the other still has the guard against replays.
+const pools: readonly PoolElementOptions[] = [
+  { pool: chainPool, serve: (session) => serveChain(session, onChainWork) },
+  { pool: rowPool, resumable: true, serve: (session) => serveRows(session, onRowWork) },
+];
 const terminated = once(process, 'SIGTERM');
-report({ event: 'joined', pool: chainPool, elementId: element.id });
+const elements = await Promise.all(
+  pools.map(async (options) => {
+    const element = await PoolElement.register({ ...common, ...options });
+    report({ event: 'joined', pool: options.pool, elementId: element.id });
+    return element;
+  }),
+);
 await terminated;
-await element.drain();
+await Promise.all(elements.map((element) => element.drain()));
 process.kill(process.pid, 'SIGTERM');
