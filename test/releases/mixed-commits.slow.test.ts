@@ -1,18 +1,32 @@
 // Sessions with commits between 0.7.0 and this tree. stored/wire-additions-0.7.mjs has only single messages of that protocol.
 import { once } from 'node:events';
+import { until } from '@rserpool/testkit/until';
 import * as today from 'rserpool';
-import type { ServedSession } from 'rserpool';
+import type { Log, PoolElementOptions, ServedSession, Session, SessionOptions } from 'rserpool';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { oldLibrary } from '../../packages/rserpool/test/old-library.ts';
 
 const libraries = { '0.7.0': await oldLibrary('c7229710'), today };
 const versions = ['0.7.0', 'today'] as const;
+type Version = (typeof versions)[number];
 const patienceMs = 100_000;
-const cookies = { keys: new Map([[1, Buffer.alloc(32, 0x5e)]]), sealingKeyId: 1, encrypt: true };
-const common = { transport: 'tcp', timing: { heartbeatTimeoutMs: patienceMs }, log: today.silent } as const;
+const psk = Buffer.alloc(32, 0x7a);
+const transports = {
+  TCP: { transport: 'tcp' },
+  SCTP: { transport: 'sctp-udp' },
+  TLS: { tls: today.preSharedKeyTls({ identity: 'pool', key: psk, keyOf: () => psk }) },
+} as const;
+type Transport = keyof typeof transports;
+const transportNames = Object.keys(transports) as Transport[];
+
+/** The first id seals. */
+function keysOf(...ids: [number, ...number[]]) {
+  return { keys: new Map(ids.map((id) => [id, Buffer.alloc(32, id)])), sealingKeyId: ids[0], encrypt: true };
+}
 
 /** Appends each message to the state, and answers '?' with it. */
 async function append(served: ServedSession): Promise<void> {
+  served.on('drain', () => void served.close());
   let letters = Buffer.from(served.state ?? []).toString();
   for await (const message of served) {
     if (message.text() === '?') await served.commit(message, { reply: letters });
@@ -20,52 +34,248 @@ async function append(served: ServedSession): Promise<void> {
   }
 }
 
+/** Like `append`. A '?' must be the last message that the client has sent. */
+async function appendBatches(served: ServedSession): Promise<void> {
+  served.on('drain', () => void served.close());
+  let letters = Buffer.from(served.state ?? []).toString();
+  for await (const batch of served.batches({ maxMessages: 3, maxWaitMs: 20 })) {
+    const texts = batch.map((message) => message.text());
+    letters += texts.filter((text) => text !== '?').join('');
+    await served.commit(batch, {
+      state: Buffer.from(letters),
+      reply: texts.includes('?') ? letters : undefined,
+    });
+  }
+}
+
+const resumable = { resumable: true, serve: appendBatches };
+
+/** Sends each letter with its place in the alphabet as the position, which 0.7.0 ignores. @returns the state after them */
+async function spell(session: Session, letters: string): Promise<string> {
+  for (const letter of letters) await session.send(letter, { position: parseInt(letter, 36) - 9 });
+  return (await session.request('?', { timeoutMs: patienceMs })).text();
+}
+
+/** A registrar, and ways to add servers and clients. `refusals` has the servers' reports of cookies that they have refused. */
+async function startPool(transport: Transport) {
+  const common = { ...transports[transport], timing: { heartbeatTimeoutMs: patienceMs }, log: today.silent };
+  const registrar = await today.Registrar.start({
+    ...common,
+    asap: '127.0.0.1:0',
+    enrp: '127.0.0.1:0',
+    timers: { keepAliveTimeoutMs: patienceMs },
+  });
+  onTestFinished(() => registrar.stop()); // after the servers, which would otherwise wait for it
+  const network = { ...common, registrars: [registrar.asapAddress] };
+  const refusals: string[] = [];
+  const log: Log = (_level, event, fields) => {
+    if (event === 'state cookie refused') refusals.push(JSON.stringify(fields));
+  };
+
+  async function register(version: Version, options: Partial<PoolElementOptions> = {}) {
+    const defaults = {
+      pool: 'letters',
+      commits: true,
+      cookies: keysOf(1),
+      timeoutMs: patienceMs,
+      serve: append,
+    };
+    const server = await libraries[version].PoolElement.register({
+      ...network,
+      ...defaults,
+      log,
+      ...options,
+    });
+    onTestFinished(() => server.abort());
+    return server;
+  }
+
+  /** Each session has a client of its own. */
+  async function open(version: Version, options: SessionOptions = {}): Promise<Session> {
+    const user = new libraries[version].PoolUser(network);
+    onTestFinished(() => user.close());
+    const limits = { timeoutMs: patienceMs, connectTimeoutMs: patienceMs, commitTimeoutMs: patienceMs };
+    const session = await user.openSession('letters', { commits: true, ...limits, ...options });
+    onTestFinished(() => session.abort());
+    return session;
+  }
+
+  return { register, open, refusals };
+}
+
 const mixes = versions.flatMap((client) =>
   versions.flatMap((first) => versions.map((second) => ({ client, first, second }))),
 );
 
-describe.each(mixes.filter((mix) => new Set(Object.values(mix)).size > 1))(
-  'a client of $client, which moves from a server of $first to one of $second',
-  ({ client, first, second }) => {
-    test.each(['crash', 'drain'])('has each message once in its state after a %s', async (ending) => {
-      const registrar = await today.Registrar.start({
-        ...common,
-        asap: '127.0.0.1:0',
-        enrp: '127.0.0.1:0',
-        timers: { keepAliveTimeoutMs: patienceMs },
+describe.each(transportNames)('failover, over %s', (transport) => {
+  describe.each(mixes.filter((mix) => new Set(Object.values(mix)).size > 1))(
+    'a client of $client, which moves from a server of $first to one of $second',
+    ({ client, first, second }) => {
+      test.each(['crash', 'drain'])('has each message once in its state after a %s', async (ending) => {
+        const { register, open } = await startPool(transport);
+
+        // The first server commits 'a', and holds 'b' and 'c' when it ends.
+        const leaving = await register(first, {
+          async serve(served) {
+            const batch = [];
+            served.on('drain', () => void served.close());
+            for await (const message of served) {
+              if (message.text() === 'a')
+                await served.commit(message, { state: Buffer.from('a'), reply: 'a' });
+              else if (batch.push(message) === 2)
+                void (ending === 'crash' ? leaving.abort() : leaving.drain(patienceMs));
+            }
+            if (ending === 'drain') await served.commit(batch, { state: Buffer.from('abc') });
+          },
+        });
+        const session = await open(client);
+        await session.request('a');
+        await register(second);
+        const moved = once(session, 'failover');
+        for (const letter of 'bc') await session.send(letter);
+        await moved;
+        await session.send('d');
+
+        expect((await session.request('?')).text()).toBe('abcd');
+        expect(await session.close()).toMatchObject({ undelivered: [] });
       });
-      onTestFinished(() => registrar.stop()); // after the servers, which would otherwise wait for it
-      const network = { ...common, registrars: [registrar.asapAddress] };
-      const register = async (version: typeof first, serve: typeof append) => {
-        const options = { ...network, pool: 'letters', commits: true, cookies, timeoutMs: patienceMs, serve };
-        const server = await libraries[version].PoolElement.register(options);
-        onTestFinished(() => server.abort());
-        return server;
+    },
+  );
+});
+
+describe.each(transportNames)('key rotation, over %s', (transport) => {
+  test('a client of 0.7.0 keeps its state at resumable servers with batches, whose keys change', async () => {
+    const { register, open, refusals } = await startPool(transport);
+    let keys = keysOf(1, 2);
+    const options = { ...resumable, cookies: () => keys };
+    const first = await register('today', options);
+    const session = await open('0.7.0');
+    const departures: string[] = [];
+    session.on('disconnect', ({ reason }) => departures.push(reason));
+    expect(await spell(session, 'abcd')).toBe('abcd');
+
+    // The server seals idle sessions again, oldest first. This client would take such an empty commit for a protocol error.
+    const witness = await open('today');
+    await spell(witness, 'x');
+    const token = witness.save();
+    keys = keysOf(2, 1);
+    await until(() => witness.save() !== token);
+    expect([await spell(session, 'efgh'), departures]).toEqual(['abcdefgh', []]);
+
+    // The next server restores a cookie whose key no longer seals, and must neither confirm nor replace it unasked.
+    keys = keysOf(3, 2);
+    const second = await register('today', options);
+    await Promise.all([once(session, 'failover'), first.abort()]);
+    expect(await spell(session, 'ijkl')).toBe('abcdefghijkl');
+
+    keys = keysOf(3);
+    await register('today', options);
+    const [letters] = await Promise.all([spell(session, 'mnop'), second.drain(patienceMs)]);
+    expect([letters, await spell(session, 'q')]).toEqual(['abcdefghijklmnop', 'abcdefghijklmnopq']);
+    expect([departures.length, departures.includes('misbehaved'), refusals]).toEqual([2, false, []]);
+  });
+
+  test('an idle client of 0.7.0 misses a whole rotation, and does not go on with an empty state', async () => {
+    const { register, open, refusals } = await startPool(transport);
+    const first = await register('today', resumable);
+    const session = await open('0.7.0');
+    await spell(session, 'ab');
+    await register('today', { ...resumable, cookies: keysOf(2) });
+    await first.abort();
+    const letters = spell(session, 'c');
+    await until(() => expect(refusals.join()).toMatch('unknown-key'));
+    await register('today', { ...resumable, cookies: keysOf(2, 1) });
+    expect(await letters).toBe('abc');
+  });
+
+  test.each(['crash', 'drain'])(
+    'a resumed session moves between old and resumable servers with changing keys, after each %s',
+    async (ending) => {
+      const { register, open, refusals } = await startPool(transport);
+      let server = await register('0.7.0');
+      const replaceServer = async (...next: Parameters<typeof register>): Promise<void> => {
+        const last = server;
+        server = await register(...next);
+        await (ending === 'crash' ? last.abort() : last.drain(patienceMs));
       };
+      const first = await open('today');
+      await spell(first, 'ab');
+      const token = first.save(); // of a cookie that 0.7.0 has sealed
+      await spell(first, 'c');
+      first.abort();
 
-      // The first server commits 'a', and holds 'b' and 'c' when it ends.
-      const leaving = await register(first, async (served) => {
-        const batch = [];
-        served.on('drain', () => void served.close());
-        for await (const message of served) {
-          if (message.text() === 'a') await served.commit(message, { state: Buffer.from('a'), reply: 'a' });
-          else if (batch.push(message) === 2)
-            void (ending === 'crash' ? leaving.abort() : leaving.drain(patienceMs));
-        }
-        if (ending === 'drain') await served.commit(batch, { state: Buffer.from('abc') });
+      // Only the new server has both keys, so the old one that follows needs the cookie that was sealed again.
+      await replaceServer('today', { ...resumable, cookies: keysOf(2, 1) });
+      const session = await open('today', { from: token });
+      expect(session.position).toBe(2);
+      await until(() => session.save() !== token);
+      await replaceServer('0.7.0', { cookies: keysOf(2) });
+      expect(await spell(session, 'cdef')).toBe('abcdef');
+
+      const moves = [
+        ['ghij', 'today', { ...resumable, cookies: keysOf(2) }],
+        ['klmn', '0.7.0', { cookies: keysOf(2) }],
+      ] as const;
+      for (const [letters, version, options] of moves)
+        await Promise.all([spell(session, letters), replaceServer(version, options)]);
+      expect([await spell(session, 'o'), session.position, refusals]).toEqual(['abcdefghijklmno', 15, []]);
+    },
+  );
+});
+
+describe.each(transportNames)('resumption, over %s', (transport) => {
+  describe.each([
+    ['a state', 'ab'],
+    ['no state yet', ''],
+  ])('a token with %s', (_name, letters) => {
+    async function tokenOfOldPool() {
+      const pool = await startPool(transport);
+      await Promise.all([pool.register('0.7.0'), pool.register('0.7.0')]);
+      const session = await pool.open('today');
+      if (letters !== '') await spell(session, letters);
+      await session.close();
+      return { ...pool, from: session.save() };
+    }
+
+    test('opens no session at servers of 0.7.0, and the error names the option', async () => {
+      const { open, from } = await tokenOfOldPool();
+      const cause = /\[no-element\].*'resumable: true'/;
+      let outcome = '';
+      // On a busy machine, the time can run out before a server has answered.
+      await until(async () => {
+        outcome = await open('today', { from, timeoutMs: 1_000 }).then(() => 'opened', String);
+        return outcome === 'opened' || cause.test(outcome);
       });
-      await using user = new libraries[client].PoolUser(network);
-      const limits = { timeoutMs: patienceMs, connectTimeoutMs: patienceMs, commitTimeoutMs: patienceMs };
-      const session = await user.openSession('letters', { commits: true, ...limits });
-      await session.request('a');
-      await register(second, append);
-      const moved = once(session, 'failover');
-      for (const letter of 'bc') await session.send(letter);
-      await moved;
-      await session.send('d');
-
-      expect((await session.request('?')).text()).toBe('abcd');
-      expect(await session.close()).toMatchObject({ undelivered: [] });
+      expect(outcome).toMatch(cause);
     });
-  },
-);
+
+    test('finds the one resumable server among them', async () => {
+      const { register, open, from } = await tokenOfOldPool();
+      const early = open('today', { from });
+      const { id } = await register('today', resumable);
+      const sessions = await Promise.all([early, ...[1, 2, 3].map(() => open('today', { from }))]);
+      for (const session of sessions)
+        expect([session.state.element?.elementId, await spell(session, 'c')]).toEqual([id, `${letters}c`]);
+    });
+  });
+
+  test('a resumed session waits for a resumable server if one of 0.7.0 has seen a later state', async () => {
+    const { register, open, refusals } = await startPool(transport);
+    await register('0.7.0');
+    const first = await open('today');
+    await spell(first, 'a');
+    const from = first.save();
+    await spell(first, 'bcdef');
+    first.failover(); // the server remembers the cookies that it has restored
+    await spell(first, 'g');
+    first.abort();
+
+    const server = await register('today', resumable);
+    const session = await open('today', { from });
+    await server.abort();
+    const letters = spell(session, 'b');
+    await until(() => expect(refusals.join()).toMatch('stale'));
+    await register('today', resumable);
+    expect(await letters).toBe('ab');
+  });
+});
