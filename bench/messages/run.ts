@@ -1,8 +1,11 @@
 // The message API beside the package ws: CPU time of client and server per message of 100 bytes, with a signed state of 32 bytes, between two hosts.
-//   npm run build:packages && npx tsx bench/messages/run.ts [--rounds 7] [--short]
+//   npm run build:packages && npx tsx bench/messages/run.ts [--rounds 7] [--short] [--against-release]
 // It measures the package as npm installs it. Each row has its own two processes, and each round runs one session of every row. Times are
 // medians, and ratios are medians of the rounds' ratios.
+// `--against-release` compares each of our rows with itself in the last release, which is built from git, instead of with ws.
+import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
+import { builtRelease, releases } from '@rserpool/testkit/releases';
 import { BenchProcess } from '../bench-process.ts';
 import { onTwoHosts, withoutKoffi } from '../hosts.ts';
 import type { Hosts } from '../hosts.ts';
@@ -11,13 +14,17 @@ import { median } from '../measures.ts';
 const { values } = parseArgs({
   options: {
     short: { type: 'boolean', default: false },
+    'against-release': { type: 'boolean', default: false },
     rounds: { type: 'string', default: '7' },
   },
 });
 const { warmUpRounds, rounds } = values.short
   ? { warmUpRounds: 0, rounds: 1 }
   : { warmUpRounds: 3, rounds: Number(values.rounds) };
-const library = new URL('../../dist/npm/rserpool/dist/index.js', import.meta.url);
+const packedLibrary = 'dist/npm/rserpool/dist/index.js';
+const ownLibrary = new URL(`../../${packedLibrary}`, import.meta.url);
+const release = values['against-release'] ? releases.at(-1) : undefined;
+const releasedLibrary = release && pathToFileURL(`${(await builtRelease(release)).root}/${packedLibrary}`);
 
 interface Work {
   /** An upload sends as fast as it can. Requests wait for their replies, one at a time. */
@@ -47,22 +54,33 @@ await onTwoHosts(async (hosts) => {
 });
 
 async function compare(hosts: Hosts, work: Work): Promise<void> {
-  const baseline = await startRow(hosts, work, 'ws', work.modes[0]);
-  const rows = [baseline];
+  const ws = releasedLibrary === undefined ? await startRow(hosts, work, 'ws', work.modes[0]) : undefined;
+  const baselines = new Map<Row, Row>();
   for (const mode of work.modes)
-    for (const transport of ['tcp', 'sctp-udp']) rows.push(await startRow(hosts, work, transport, mode));
+    for (const transport of ['tcp', 'sctp-udp']) {
+      const baseline = ws ?? (await startRow(hosts, work, transport, mode, releasedLibrary));
+      baselines.set(baseline, baseline).set(await startRow(hosts, work, transport, mode), baseline);
+    }
+  const rows = [...baselines.keys()];
   for (let round = -warmUpRounds; round < rounds; round++)
     for (const row of round % 2 === 0 ? rows : rows.toReversed()) {
       const sample = await measure(row, work.count);
       if (round >= 0) row.samples.push(sample);
     }
-  for (const row of rows) console.log(JSON.stringify({ bench: 'messages', ...summaryOf(row, baseline) }));
+  for (const [row, baseline] of baselines)
+    console.log(JSON.stringify({ bench: 'messages', ...summaryOf(row, baseline) }));
   await Promise.all(rows.map(({ client }) => client.stop()));
   await Promise.all(rows.map(({ server }) => server.stop()));
 }
 
 /** @param system 'ws', or one of our transports */
-async function startRow(hosts: Hosts, { load, count }: Work, system: string, mode: string): Promise<Row> {
+async function startRow(
+  hosts: Hosts,
+  { load, count }: Work,
+  system: string,
+  mode: string,
+  library = ownLibrary,
+): Promise<Row> {
   const start = (role: keyof Hosts, address?: string): BenchProcess => {
     const { address: host, within } = hosts[role];
     const settings = JSON.stringify({ role, library, system, load, mode, count, host, address });
@@ -71,7 +89,8 @@ async function startRow(hosts: Hosts, { load, count }: Work, system: string, mod
   const server = start('server');
   const client = start('client', await server.next<string>());
   await client.next();
-  return { name: `${load}, ${mode}: ${system}`, server, client, samples: [] };
+  const origin = library === ownLibrary ? '' : ` in ${release}`;
+  return { name: `${load}, ${mode}: ${system}${origin}`, server, client, samples: [] };
 }
 
 async function measure({ client, server }: Row, count: number): Promise<Row['samples'][number]> {
@@ -98,7 +117,7 @@ function summaryOf({ name, samples }: Row, baseline: Row): object {
     clientUs: medianOf('clientUs'),
     serverUs: medianOf('serverUs'),
     statesPerMessage: medianOf('states'),
-    timesWs: rounded(median(ratios)),
+    [release === undefined ? 'timesWs' : 'timesRelease']: rounded(median(ratios)),
     range: [Math.min(...ratios), Math.max(...ratios)].map(rounded),
   };
 }
