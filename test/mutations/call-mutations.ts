@@ -13,8 +13,8 @@ export const callMutations: readonly Mutation[] = [
     name: 'answers-count-when-their-server-dies',
     broken: 'an answer counts when its server dies before it has sent the cookie',
     file: 'client/call-session.ts',
-    from: '    // With a state, the calls behind the first one had not begun.\n',
-    to: '    const { whole } = this.#state;\n    if (whole !== undefined) this.onCookie(this.#state.cookie);\n',
+    from: '  onLinkLost(reason: FailoverReason): void {\n',
+    to: '  onLinkLost(reason: FailoverReason): void {\n    if (this.#state.whole !== undefined) this.onCookie(this.#state.cookie);\n',
   },
   {
     name: 'open-calls-not-sent-again',
