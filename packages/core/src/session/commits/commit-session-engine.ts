@@ -405,6 +405,7 @@ export class CommitSessionEngine {
   }
 
   #onStateRefused({ element: { elementId } }: CommitLink): void {
+    this.cookie.onRefused(!this.#wasStateRefused);
     if (this.#wasStateRefused) return;
     this.#wasStateRefused = true;
     const limit = this.#isResuming ? 'timeoutMs' : 'deadlineMs';

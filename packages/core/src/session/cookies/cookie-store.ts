@@ -16,6 +16,8 @@ export class CookieStore {
   #parts: ReadableParts | undefined;
   #sizeBytes = 0;
   #storedAtMs = 0;
+  /** Defined once the stored cookie has been replaced. Both have the same state. */
+  #versions: { readonly original: Uint8Array; readonly resealed: Uint8Array } | undefined;
 
   constructor(host: Host, maxBytes: number) {
     this.#host = host;
@@ -49,15 +51,30 @@ export class CookieStore {
     this.#parts = readableParts(whole ?? cookie, this.#change);
     this.#sizeBytes = sizeBytes;
     this.#storedAtMs = this.#host.nowMs();
+    this.#versions = undefined;
     return true;
   }
 
   /** As `store`, for the same state under another key, so its age stays. @returns false also if there is no cookie to replace */
   replace(cookie: Uint8Array): boolean {
     const storedAtMs = this.#storedAtMs;
-    if (this.#whole === undefined || !this.store(cookie)) return false;
+    const original = this.#versions?.original ?? this.cookie;
+    if (original === undefined || !this.store(cookie)) return false;
     this.#storedAtMs = storedAtMs;
+    this.#versions = { original, resealed: cookie };
     return true;
+  }
+
+  /**
+   * A server has refused the cookie. After a rollback of the keys, only the original may still open. If that fails too, the choice is
+   * random, because alternating could offer each of two servers the wrong one for ever.
+   */
+  onRefused(isFirstRefusal: boolean): void {
+    const versions = this.#versions;
+    if (versions === undefined) return;
+    const offersOriginal = isFirstRefusal || this.#host.randomUint32() % 2 === 0;
+    this.replace(offersOriginal ? versions.original : versions.resealed);
+    this.#versions = versions;
   }
 
   /**
