@@ -297,3 +297,28 @@ describe("a 'serve' that has returned", () => {
     });
   });
 });
+
+test('an idle session that has got a new key survives a rollback to servers without it', async () => {
+  const { element, addServer, open } = await startCommitPool();
+  const session = await open();
+  await session.request('a');
+  const token = session.save();
+  const newer = await addServer({ cookies: keysOf(2, 1) });
+  await element.abort();
+  await until(() => session.save() !== token);
+  await addServer({ cookies: keysOf(1) });
+  await newer.abort();
+  expect(await ask(session, 'b')).toBe('ab');
+});
+
+test.each([
+  [7, 'its second argument must be an object'],
+  [{ postion: 7 }, "it has no option 'postion'"],
+  [{ offset: 7 }, "it has no option 'offset'"],
+  [{ data: new Uint8Array(1), streamId: 0, payloadProtocolId: 0 }, undefined],
+  [{ position: 7, more: 1 }, undefined],
+])('a send with %o warns only if it may have lost its position', async (options, problem) => {
+  const { open, warnings } = await startCommitPool();
+  await (await open()).send('a', options as object);
+  expect(/since (.*);/.exec(warnings.get('option ignored') ?? '')?.[1]).toBe(problem);
+});

@@ -87,14 +87,14 @@ export class CommitFailures {
 
   /** Why the session gives up. */
   explain(lastEnd: LinkEnd, { commitTimeoutMs, silenceTimeoutMs }: Timeouts): string {
-    const commitOnTime =
-      "Each such end counts until the oldest message is committed, so let 'serve' commit on time, as session.batches does";
+    const advice =
+      "If the servers have stopped, a message of this session or of another one may be the cause. Dropped connections add up until the oldest message is committed; a short 'maxWaitMs' in session.batches prevents that";
     const causes: Partial<Record<LinkEnd, string>> = {
       'commit-timeout': commitProblems.timeout(commitTimeoutMs),
       failed:
         "'serve' has thrown, so check the servers' logs. Retry temporary errors inside 'serve'. To skip a bad message that can never succeed, commit it",
-      aborted: `${commitProblems.aborted}. ${commitOnTime}`,
-      lost: `the last connection was lost; the network has dropped it, or the server's process or machine has stopped. ${commitOnTime}`,
+      aborted: `${commitProblems.aborted}. ${advice}`,
+      lost: `the last connection was lost; the network has dropped it, or the server's process or machine has stopped. ${advice}`,
       silent: `the last server was silent for ${silenceTimeoutMs} ms (silenceTimeoutMs); 'serve' may have waited for a database or for a full batch, or the server was blocked or cut off. Raise that option above the longest such wait, or remove it`,
     };
     const cause = causes[lastEnd] ?? 'the last server broke the protocol of commits';
