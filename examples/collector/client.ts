@@ -31,7 +31,10 @@ let totals: string | undefined;
 let suspectCount = 0;
 while (totals === undefined) {
   const from = existsSync(tokenPath) ? readFileSync(tokenPath, 'utf8') : undefined;
-  const session = await user.openSession('readings', { commits: true, from });
+  // A suspect may cost only two more servers. The pool is empty while all servers restart, or are sick.
+  const maxDeliveryAttempts = suspectCount > 0 ? 2 : 5;
+  const options = { commits: true, from, maxDeliveryAttempts, waitForPool: true, timeoutMs: 60_000 };
+  const session = await user.openSession('readings', options);
   const pending = readings.filter(({ line }) => line > Number(session.position ?? 0) && !deadLines.has(line));
   const storeToken = () => writeAtomically(tokenPath, session.save());
   const timer = setInterval(storeToken, 1_000);
