@@ -311,6 +311,45 @@ test('an idle session that has got a new key survives a rollback to servers with
   expect(await ask(session, 'b')).toBe('ab');
 });
 
+test('a token keeps its new key while a server with wrong keys refuses the session', async () => {
+  const { element, addServer, open } = await startCommitPool();
+  const session = await open();
+  await session.request('a');
+  const oldToken = session.save();
+  const newer = await addServer({ cookies: keysOf(2, 1) });
+  await element.abort();
+  await until(() => session.save() !== oldToken);
+  const tokens = new Set([session.save()]);
+  let refusals = 0;
+  const serve = (): void => {
+    tokens.add(session.save());
+    refusals++;
+  };
+  await addServer({ cookies: keysOf(3), serve });
+  await newer.abort();
+  await until(() => refusals >= 5);
+  expect(tokens.size).toBe(1);
+});
+
+test('an idle session gets the old key back when a running server rolls back', async () => {
+  let keys = keysOf(1);
+  const { open } = await startCommitPool({ cookies: () => keys });
+  const session = await open();
+  await session.request('a');
+  for (const next of [keysOf(2, 1), keysOf(1)]) {
+    const token = session.save();
+    keys = next;
+    await until(() => session.save() !== token);
+  }
+  expect(await ask(await open({ from: session.save() }), 'b')).toBe('ab');
+});
+
+test('a token without commits is an error, and no new session', async () => {
+  const { open } = await startCommitPool();
+  const from = (await open()).save();
+  await expect(open({ commits: false, from })).rejects.toThrow("a token needs the option 'commits: true'");
+});
+
 test.each([
   [7, 'its second argument must be an object'],
   [{ postion: 7 }, "it has no option 'postion'"],

@@ -1,5 +1,5 @@
 import { servedSessionDefaults } from '@rserpool/core';
-import type { Association, DownReason, Message, Timer } from '@rserpool/core';
+import type { Association, CookieSeal, DownReason, Message, Timer } from '@rserpool/core';
 import { ServedCommitSession } from '@rserpool/core/internal';
 import type { CommitParts } from '@rserpool/core/internal';
 import { AsyncContext } from '@rserpool/transport';
@@ -142,8 +142,8 @@ export class CommitServing implements ServingMode {
     return this.#batches.iterable(options);
   }
 
-  reseal(): void {
-    this.engine.reseal();
+  reseal(previous: CookieSeal | undefined): void {
+    this.engine.reseal(previous);
   }
 
   onListenerFailed(thrown: unknown, listener: string): void {

@@ -1,6 +1,6 @@
 // When the sealing key changes, sessions with commits get their cookies sealed again. Otherwise an idle one would still have the old key
 // when that is removed.
-import type { ServedSessionOptions } from '@rserpool/core';
+import type { CookieSeal, ServedSessionOptions } from '@rserpool/core';
 import { resealedCookie } from '@rserpool/core/internal';
 import { clearInterval, onAbort, setInterval } from '@rserpool/transport';
 import { poolHandleText } from '@rserpool/wire';
@@ -15,11 +15,14 @@ const intervalMs = 1_000;
 type Sessions = ReadonlySet<ServedSession>;
 
 /** For the state keys of a credential, whose files announce their changes. */
-export function followCredentialKeys(security: Security, sessions: Sessions): void {
+export function followCredentialKeys(security: Security, seal: CookieSeal, sessions: Sessions): void {
   let keys = security.stateKey;
+  let previous = seal.current?.();
   security.on('change', () => {
-    if (security.stateKey !== keys) resealAll(sessions);
+    if (security.stateKey === keys) return;
     keys = security.stateKey;
+    resealAll(sessions, previous);
+    previous = keys === undefined ? undefined : seal.current?.();
   });
 }
 
@@ -33,6 +36,7 @@ export function pollCookieKeys(
   signal: AbortSignal,
 ): void {
   let sample: Uint8Array | undefined;
+  let previous: CookieSeal | undefined;
   let isFailing = false;
   const look = (): void => {
     if (sessions.size === 0) return;
@@ -44,7 +48,8 @@ export function pollCookieKeys(
         resealedCookie(sample, current, poolHandle) === undefined;
       sample = current.seal(new Uint8Array(0), poolHandle, { sessionId: 0n, sequence: 1 });
       isFailing = false;
-      if (!isSameKey) resealAll(sessions);
+      if (!isSameKey) resealAll(sessions, previous);
+      previous = current;
     } catch (thrown) {
       if (!isFailing)
         host.log('error', 'cookies threw', { text: formatThrown(thrown), pool: poolHandleText(poolHandle) });
@@ -56,6 +61,6 @@ export function pollCookieKeys(
   onAbort(signal, () => clearInterval(timer));
 }
 
-function resealAll(sessions: Sessions): void {
-  void spread(sessions, intervalMs, (session) => session.reseal());
+function resealAll(sessions: Sessions, previous: CookieSeal | undefined): void {
+  void spread(sessions, intervalMs, (session) => session.reseal(previous));
 }

@@ -148,7 +148,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       this.emit('state-key', security.stateKey);
     });
     if (options.commits === true && options.cookies === undefined)
-      followCredentialKeys(security, this.#sessions.open);
+      followCredentialKeys(security, this.#sessionOptions.seal, this.#sessions.open);
     if (options.resumable === true && typeof options.cookies === 'function')
       pollCookieKeys(this.#sessionOptions, this.#sessions.open, this.#over.signal);
     this.#registration = new Registration(options, network, (event) => this.#take(event));

@@ -2,6 +2,7 @@ import { EventEmitter } from 'node:events';
 import type {
   Association,
   AssociationHandler,
+  CookieSeal,
   ServedSession as ServedSessionEngine,
   ServedSessionHandler,
   StateParts,
@@ -255,8 +256,8 @@ export class ServedSession
   }
 
   /** With commits: gives the client its state under the current sealing key, unless it has that. @internal */
-  reseal(): void {
-    this.#mode.reseal?.();
+  reseal(previous: CookieSeal | undefined): void {
+    this.#mode.reseal?.(previous);
   }
 
   /**

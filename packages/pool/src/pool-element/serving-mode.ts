@@ -1,10 +1,11 @@
 import type {
   AssociationHandler,
+  CookieSeal,
   DownReason,
+  Message,
   ServedSession as ServedSessionEngine,
   ServedSessionHandler,
   ServedSessionOptions,
-  Message,
   StateParts,
 } from '@rserpool/core';
 import type { EventDispatcher, Inbox } from '@rserpool/transport';
@@ -55,7 +56,7 @@ export interface ServingMode {
   carry(layerOn: (engine: ServedSessionEngine) => ServedSessionHandler): void;
   reader(): AsyncIterator<ApplicationMessage, undefined>;
   batches(options: BatchOptions): AsyncIterable<ApplicationMessage[]>;
-  reseal?(): void;
+  reseal?(previous: CookieSeal | undefined): void;
   onListenerFailed(thrown: unknown, listener: string): void;
   send(message: Message): Promise<void>;
   saveState(state: Uint8Array | OrUndefined<Partial<StateParts>>): void;

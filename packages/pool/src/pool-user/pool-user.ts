@@ -45,7 +45,7 @@ import { RegistrarAttempts } from '../network/registrar-attempts.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { asksForCommits } from '../compatibility/commit-options.ts';
 import { Session } from './session.ts';
-import { decodeToken } from './session-token.ts';
+import { decodeToken, looksLikeToken } from './session-token.ts';
 import { checkCommitOptions, commitSessionChecks, sessionChecks } from './session-options.ts';
 import type { SessionOptions } from './session-options.ts';
 import { chooseTransport } from '../network/transport-choice.ts';
@@ -291,6 +291,8 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
       ...behaviour
     } = checkOptions('openSession', options, asksForCommits(options) ? commitSessionChecks : sessionChecks);
     checkCommitOptions(behaviour);
+    if (behaviour.commits !== true && looksLikeToken(options.from))
+      throw new RSerPoolError(ErrorCode.invalidArgument, "from: a token needs the option 'commits: true'");
     const saved = from === undefined ? undefined : decodeToken(from, poolHandle(pool));
     const { network } = await this.#start();
     const what = `pool '${pool}'`;

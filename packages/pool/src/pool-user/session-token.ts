@@ -22,6 +22,11 @@ export function isPosition(value: unknown): value is SessionPosition {
   return typeof value === 'string' ? value.length <= maxPositionLength : Number.isFinite(value);
 }
 
+/** No release before 0.8 has made such a text, so no released program passes one. */
+export function looksLikeToken(value: unknown): boolean {
+  return typeof value === 'string' && /^c1\.[\w-]{11}\./.test(value.slice(0, 100).trimStart());
+}
+
 export function encodeToken({ cookie, position }: SavedSession, pool: PoolHandle): string {
   const content = [
     version,

@@ -149,7 +149,7 @@ export class CommitSessionEngine {
 
   /** Consistent at any moment, also in callbacks and after the end. Do not write into the cookie. */
   get saved(): SavedSession {
-    return { cookie: this.cookie.cookie, position: this.#log.position };
+    return { cookie: this.cookie.acceptedCookie, position: this.#log.position };
   }
 
   /** All uncommitted messages count as queued. */
@@ -306,6 +306,7 @@ export class CommitSessionEngine {
   }
 
   #onCommit(link: CommitLink, { count, cookie, reply }: Commit): void {
+    this.cookie.onAccepted();
     if (count === 0 && reply === undefined) {
       this.#onEmptyCommit(link, cookie);
       return;

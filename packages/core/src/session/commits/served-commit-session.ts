@@ -6,6 +6,7 @@ import type { DownReason } from '../../port/channel.ts';
 import { businessCardFor } from '../search/business-card.ts';
 import { CloseWatchdog } from '../close-watchdog.ts';
 import { ControlChannel } from '../control-channel.ts';
+import type { CookieSeal } from '../cookies/cookie-seal.ts';
 import { logRefusedCookie, openEchoedCookie } from '../cookies/echoed-cookie.ts';
 import { IssuedCookies, randomSessionId } from '../cookies/issued-cookies.ts';
 import { resealedCookie } from '../cookies/resealed-cookie.ts';
@@ -140,10 +141,13 @@ export class ServedCommitSession implements AssociationHandler {
     return 'sent';
   }
 
-  /** Call it when the sealing key has changed. If the client's cookie has another key, it gets the same state with the current one. */
-  reseal(): void {
+  /**
+   * Call it when the sealing key has changed. If the client's cookie has another key, it gets the same state with the current one.
+   * @param previous the seal before the change
+   */
+  reseal(previous?: CookieSeal): void {
     if (this.hasEnded || this.#clientCookie === undefined) return;
-    const cookie = this.#resealed(this.#clientCookie);
+    const cookie = this.#resealed(this.#clientCookie, previous);
     if (cookie !== undefined) this.#sendCommit(0, cookie, undefined);
   }
 
@@ -299,9 +303,9 @@ export class ServedCommitSession implements AssociationHandler {
     if (cookie !== undefined || this.#welcome.resumable === true) this.#sendCommit(0, cookie, undefined);
   }
 
-  #resealed(cookie: Uint8Array): Uint8Array | undefined {
+  #resealed(cookie: Uint8Array, previous?: CookieSeal): Uint8Array | undefined {
     try {
-      return resealedCookie(cookie, this.#options.seal, this.#options.poolHandle);
+      return resealedCookie(cookie, this.#options.seal, this.#options.poolHandle, previous);
     } catch (thrown) {
       // The client's cookie is still valid, so the session continues.
       this.#handler.onResealFailed?.(thrown);

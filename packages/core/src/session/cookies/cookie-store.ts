@@ -18,6 +18,8 @@ export class CookieStore {
   #storedAtMs = 0;
   /** Defined once the stored cookie has been replaced. Both have the same state. */
   #versions: { readonly original: Uint8Array; readonly resealed: Uint8Array } | undefined;
+  /** Defined while the other version is on offer after a refusal: the cookie that a server has last issued or accepted. */
+  #lastAccepted: Uint8Array | undefined;
 
   constructor(host: Host, maxBytes: number) {
     this.#host = host;
@@ -29,6 +31,11 @@ export class CookieStore {
     const last = this.#change ?? this.#whole;
     const filled = this.#parts === undefined ? last : withPublicPart(last, this.#parts.public);
     return this.#change === undefined ? filled : join(this.#whole, filled);
+  }
+
+  /** What a token gets, which must not depend on a cookie that is only being tried. */
+  get acceptedCookie(): Uint8Array | undefined {
+    return this.#lastAccepted ?? this.cookie;
   }
 
   /** Undefined unless the cookie is in parts. Do not write into them. */
@@ -51,7 +58,7 @@ export class CookieStore {
     this.#parts = readableParts(whole ?? cookie, this.#change);
     this.#sizeBytes = sizeBytes;
     this.#storedAtMs = this.#host.nowMs();
-    this.#versions = undefined;
+    this.#versions = this.#lastAccepted = undefined;
     return true;
   }
 
@@ -72,9 +79,16 @@ export class CookieStore {
   onRefused(isFirstRefusal: boolean): void {
     const versions = this.#versions;
     if (versions === undefined) return;
+    const { acceptedCookie } = this;
     const offersOriginal = isFirstRefusal || this.#host.randomUint32() % 2 === 0;
     this.replace(offersOriginal ? versions.original : versions.resealed);
     this.#versions = versions;
+    this.#lastAccepted = acceptedCookie;
+  }
+
+  /** A server has shown that it could open the cookie. */
+  onAccepted(): void {
+    this.#lastAccepted = undefined;
   }
 
   /**

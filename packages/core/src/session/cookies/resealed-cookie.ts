@@ -7,6 +7,7 @@ import { decodeHeader } from './sealed-cookie-format.ts';
  * Seals a whole cookie's state again, with the current sealing key. The session, the sequence number and the date stay, so this does not
  * extend `maxAgeMs`.
  * @param cookie one that this server has issued or verified
+ * @param previous the seal before the keys changed. After a rollback, only that opens the cookie.
  * @returns undefined if the cookie already has that key, no longer opens, or would become too large
  * @throws what the seal throws
  */
@@ -14,6 +15,7 @@ export function resealedCookie(
   cookie: Uint8Array,
   seal: CookieSeal,
   pool: PoolHandle,
+  previous?: CookieSeal,
 ): Uint8Array | undefined {
   const current = seal.current?.() ?? seal;
   const header = decodeHeader(cookie);
@@ -22,7 +24,8 @@ export function resealedCookie(
   const hasCurrentId = header.keyId === current.sealingKeyId;
   if (hasCurrentId && (current === seal || current.open(cookie, pool).ok)) return undefined;
 
-  const opened = seal.open(cookie, pool);
+  let opened = seal.open(cookie, pool);
+  if (!opened.ok && previous !== undefined) opened = previous.open(cookie, pool);
   if (!opened.ok || opened.change !== undefined || opened.parts !== undefined) return undefined;
   const label: CookieLabel = {
     sessionId: header.sessionId,
