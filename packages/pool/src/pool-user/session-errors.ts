@@ -18,6 +18,10 @@ export const noUsableServerText = "the pool has no usable server; check its serv
 export const abortedSessionText =
   "the last server has aborted the session; if it is still running, 'serve' has thrown or aborted, so check that server's log";
 
+/** Over TCP and TLS, an abort can arrive as a lost connection. */
+export const lostSessionText =
+  "the pool has no usable server since the connection to the last one was lost; if that one is still running, check its log for whether 'serve' has thrown";
+
 /** @param commitError why a session with commits has ended */
 export function undeliveredText(
   { code, undelivered }: SessionClosed,
