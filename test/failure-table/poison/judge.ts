@@ -1,3 +1,4 @@
+import { cancelAfterServers } from '../../../packages/testkit/src/failure-table/poison-table.ts';
 import type { PoisonRow } from '../../../packages/testkit/src/failure-table/poison-table.ts';
 import { poison, pool, served } from './programs/setting.ts';
 import type { Outcome } from './programs/setting.ts';
@@ -29,11 +30,17 @@ function costProblems({ cost }: PoisonRow, { victims, outcome }: Observation): s
   return problems;
 }
 
+function expectedLosses({ result }: Outcome, deaths: number): number[] {
+  if (result === 'gave-up') return [deaths];
+  // Further servers can die until the cancellation has reached the gateway.
+  if (result === 'aborted') return [cancelAfterServers];
+  return [deaths - 1, deaths]; // a call that times out may not have noticed its last victim's death
+}
+
 /** A failed call must say how many servers it has lost, and the log must name its method. */
 function blameProblems({ client, clientName }: PoisonRow, { victims, outcome, log }: Observation): string[] {
   const problems = [];
-  // A call that times out or is cancelled may not have noticed its last victim's death.
-  const counts = outcome.result === 'gave-up' ? [victims.length] : [victims.length - 1, victims.length];
+  const counts = expectedLosses(outcome, victims.length);
   if (clientName !== 'JSON call' && !counts.some((count) => count === outcome.serversLost))
     problems.push(`expected serversLost ${counts.join(' or ')}, got ${JSON.stringify(outcome)}`);
 

@@ -52,9 +52,7 @@ export class PoisonSite {
     this.#row = row;
     this.#environment = environment;
     this.#launcher = join(folder, 'node_modules/@rserpool/cli/bin/rserpool.js');
-    this.#supervisor = new Supervisor(this.#machine, row, { folder, environment }, () => {
-      if (this.deaths === cancelAfterServers) this.#client.input('cancel\n');
-    });
+    this.#supervisor = new Supervisor(this.#machine, row, { folder, environment });
     const { maxDeliveryAttempts: limit } = row;
     this.#client = this.#machine.runNode(
       [row.clientName],

@@ -18,7 +18,6 @@ export class Supervisor {
   readonly problems: string[] = [];
   readonly #launch: (port: number, onLine: (line: string) => void) => CliProcess;
   readonly #death: Death;
-  readonly #onVictim: () => void;
   readonly #servers = new Map<number, CliProcess>();
   /** Those that a request has hit, until their processes have ended. */
   readonly #dying = new Set<CliProcess>();
@@ -29,7 +28,6 @@ export class Supervisor {
     machine: Machine,
     { client, death }: PoisonRow,
     { folder, environment }: { folder: string; environment: Readonly<Record<string, string>> },
-    onVictim: () => void,
   ) {
     const options = { program: join(folder, 'server.mjs'), nodeOptions: ['--max-old-space-size=48'] };
     this.#launch = (port, onLine) =>
@@ -39,7 +37,6 @@ export class Supervisor {
         { ...options, onLine },
       );
     this.#death = death;
-    this.#onVictim = onVictim;
   }
 
   start(count: number): void {
@@ -63,7 +60,6 @@ export class Supervisor {
       this.#killBlocked();
       this.#dying.add(server);
       this.victims.push({ port, atMs: performance.now() });
-      this.#onVictim();
     });
     this.#servers.set(port, server);
     void server.end().then(({ code, stderr }) => {

@@ -6,6 +6,7 @@ import { pipeline } from 'node:stream';
 import { connect } from 'rserpool/rpc';
 import type { ClientHook } from 'rserpool/rpc';
 import { connect as connectBrowser } from 'rserpool/rpc/browser';
+import { cancelAfterServers } from '../../../../packages/testkit/src/failure-table/poison-table.ts';
 import type { PoisonClient } from '../../../../packages/testkit/src/failure-table/poison-table.ts';
 import type { Methods } from './methods.ts';
 import { limit, log } from './requester.ts';
@@ -27,21 +28,25 @@ interface Stub {
   killLive(input: string, options: Options): AsyncIterable<unknown>;
 }
 
-async function readAll(stream: AsyncIterable<unknown>): Promise<unknown[]> {
+/** A live stream has one item from each server, so its reader knows exactly when to cancel it. */
+async function readAll(stream: AsyncIterable<unknown>, cancel?: AbortController): Promise<void> {
   const items = [];
-  for await (const item of stream) items.push(item);
-  return items;
+  for await (const item of stream) if (items.push(item) > cancelAfterServers) cancel?.abort();
 }
 
 /** @param open returns a stub in a new session, if the service has sessions */
 function caller(open: () => Stub, { method }: PoisonClient, timeout: Pick<Options, 'timeoutMs'>): Requester {
   return {
     askHarmless: () => open().ping(),
-    askPoison: async (signal) => {
-      const options = { ...timeout, signal };
+    askPoison: async () => {
+      const cancel = new AbortController();
+      const options = { ...timeout, signal: cancel.signal };
       if (method === 'kill' || method === 'killInStep') await open()[method](poison, options);
       else
-        await readAll(open()[method as 'killBeforeItems' | 'killAfterItems' | 'killLive'](poison, options));
+        await readAll(
+          open()[method as 'killBeforeItems' | 'killAfterItems' | 'killLive'](poison, options),
+          cancel,
+        );
       return served;
     },
   };

@@ -92,14 +92,9 @@ function outcomeOf(thrown: unknown): Outcome {
 const name = process.argv[2] as PoisonClientName;
 const culprit = await opens[name](poisonClients[name]);
 const bystander = await opens[name](poisonClients[name]);
-const cancel = new AbortController();
 for await (const event of createInterface({ input: process.stdin })) {
-  if (event === 'cancel') {
-    cancel.abort();
-    continue;
-  }
   const requester = event.startsWith('bystander') ? bystander : culprit;
-  void (event === 'poison' ? requester.askPoison(cancel.signal) : requester.askHarmless())
+  void (event === 'poison' ? requester.askPoison() : requester.askHarmless())
     .then((result): Outcome => ({ result }), outcomeOf)
     .then((outcome) => console.log(JSON.stringify({ event, ...outcome })));
 }

@@ -1,8 +1,7 @@
 /** One client. Each request resolves with its answer or status, or rejects. */
 export interface Requester {
   askHarmless(): Promise<string>;
-  /** @param signal cancels a request that has no limit */
-  askPoison(signal: AbortSignal): Promise<string>;
+  askPoison(): Promise<string>;
 }
 
 /** The option of the row, for a client that has it. */
