@@ -103,9 +103,21 @@ test("a 'resumable' that is no boolean is an error", async () => {
   );
 });
 
-test('an invalid position sends nothing', async () => {
-  const { open } = await startCommitPool();
+test("a program without tokens may pass its own 'position', as in release 0.7, but cannot save", async () => {
+  const { open, warnings } = await startCommitPool();
   const session = await open();
+  const record = { position: { x: 1 }, positions: [] } as object;
+  await session.send('a', record);
+  expect((await session.request('b', record)).text()).toBe('ab');
+  expect(warnings.get('option ignored')).toContain('cannot be saved');
+  expect(() => session.save()).toThrow('[invalid-argument] position: expected');
+});
+
+test.each(['saved', 'resumed'])('an invalid position sends nothing in a %s session', async (kind) => {
+  const { open } = await startCommitPool();
+  const first = await open();
+  const from = first.save();
+  const session = kind === 'saved' ? first : await open({ from });
   for (const position of [NaN, Infinity, null, {}, 1n, 'x'.repeat(4_097)] as number[]) {
     expect(() => session.send('x', { position })).toThrow('[invalid-argument] position: expected');
     await expect(session.request('x', { position })).rejects.toThrow('[invalid-argument] position: expected');

@@ -15,7 +15,7 @@ import {
   wrongArgument,
 } from '../options/check-options.ts';
 import type { Checks, OrUndefined } from '../options/check-options.ts';
-import { isPosition, maxPositionLength } from './session-token.ts';
+import { maxPositionLength } from './session-token.ts';
 
 /** How a session behaves; every time in milliseconds. */
 export interface SessionOptions extends OrUndefined<
@@ -127,10 +127,7 @@ export interface SessionSendOptions extends SendOptions {
   readonly position?: SessionPosition | undefined;
 }
 
-export const positionCheck = check(
-  `a finite number, or a string of up to ${maxPositionLength} characters`,
-  isPosition,
-);
+export const positionText = `a finite number, or a string of up to ${maxPositionLength} characters`;
 
 /** Options of {@link Session.request}. */
 export interface RequestOptions extends OrUndefined<SessionSendOptions> {
@@ -147,9 +144,11 @@ export interface RequestOptions extends OrUndefined<SessionSendOptions> {
 export const requestChecks: Checks<RequestOptions> = {
   timeoutMs: milliseconds,
   signal: abortSignal,
-  position: positionCheck,
+  position: (value) => value, // checked when the message is copied
   payloadProtocolId: uint32,
   streamId: integer(0, 0xffff),
 };
+// Release 0.7 only warned of names such as 'positions', so they must not count as misspellings.
+Object.defineProperty(requestChecks, 'position', { enumerable: false });
 
 export const plainRequestChecks = withoutCommits<RequestOptions>('request', requestChecks, 'position');
