@@ -28,10 +28,24 @@ export interface Refusal {
   readonly isUnderWay: boolean;
 }
 
+/** What Node's HTTP server keeps on a connection: the response that is being sent, and the request that is being read. */
+interface HttpSocket {
+  readonly _httpMessage?: ServerResponse | null;
+  readonly parser?: { readonly incoming?: IncomingMessage | null } | null;
+}
+
+/** A client stops in the middle of an upload when the server has answered early, as with 413. That is no second request. */
+function isInBodyOfAnsweredRequest(client: Socket): boolean {
+  const { _httpMessage: response, parser } = client as HttpSocket;
+  const request = parser?.incoming;
+  if (request?.complete !== false) return false;
+  return !response || (response.req === request && response.headersSent);
+}
+
 /** Answers what never becomes a request of the server, and ends the connection. */
 export function refuseMalformed(server: Server, onRefused: (refusal: Refusal) => void): void {
   const refuse = (client: Socket, status: number, text: string, request?: IncomingMessage): void => {
-    const underWay = (client as { _httpMessage?: ServerResponse | null })._httpMessage;
+    const underWay = (client as HttpSocket)._httpMessage;
     // Browsers open connections that they never use.
     if (client.bytesRead > 0) onRefused({ client, status, text, request, isUnderWay: Boolean(underWay) });
     if (underWay?.headersSent !== true)
@@ -40,7 +54,8 @@ export function refuseMalformed(server: Server, onRefused: (refusal: Refusal) =>
   };
   Object.assign(server, { requireHostHeader: false }); // hostProblem has that case too
   server.on('clientError', (error: NodeJS.ErrnoException, client: Socket) => {
-    if (client.writable) refuse(client, statuses[error.code ?? ''] ?? 400, error.message);
+    if (client.writable && !isInBodyOfAnsweredRequest(client))
+      refuse(client, statuses[error.code ?? ''] ?? 400, error.message);
     else client.destroy();
   });
   server.on('connect', (request: IncomingMessage, client: Socket) => {
