@@ -7,7 +7,7 @@ import { isInService, isUnfit } from '../../handlespace/pool.ts';
 import { withDistance } from '../../policies/policy-values.ts';
 import { distanceMs, oneWayDelayMs, unmeasuredDistanceMs } from '../distance.ts';
 import { LogLimit } from '../log-limit.ts';
-import { sameMachine } from '../../port/addresses.ts';
+import { sameEndpoint, sameMachine } from '../../port/addresses.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import { checkAddresses } from './address-check.ts';
 import type { AsapLink } from './asap-link.ts';
@@ -237,7 +237,7 @@ export class Registrations {
     const link = element === undefined ? undefined : this.#reach(element);
     const remainingMs = deadlineMs - host.nowMs();
     if (link === undefined || remainingMs <= 0) {
-      this.#settle(contest, key, false);
+      this.#settle(contest, key, 'silent');
       return;
     }
     // It may be the element itself with a new port (TCP). With the H bit it registers on the association where it is
@@ -248,7 +248,9 @@ export class Registrations {
       // the element may register on it
       host.setTimer(settings.timers.ownershipChallengeMs, () => this.#core.asap.links.closeIdle(link));
       const leftMs = deadlineMs - host.nowMs();
-      if (answered || leftMs <= 0 || !contest.isStranger) this.#settle(contest, key, answered);
+      const isClaimant = home && !contest.isStranger && namesCalled(contest.message, link);
+      if (answered) this.#settle(contest, key, isClaimant ? 'claimant' : 'another');
+      else if (leftMs <= 0 || !contest.isStranger) this.#settle(contest, key, 'silent');
       // The association has ended, but the element may still be alive.
       else
         host.setTimer(Math.min(leftMs, settings.timers.reconnectMinMs), () =>
@@ -266,11 +268,16 @@ export class Registrations {
       : this.#core.asap.links.open(element.asapTransport);
   }
 
-  #settle(contest: Contest, key: string, answered: boolean): void {
+  /**
+   * @param answerer 'claimant': an element that moves here over TCP has answered for itself. The rejection of its claim then only makes
+   * it register on the association that this registrar has opened, so it is neither counted nor reported.
+   */
+  #settle({ link, message }: Contest, key: string, answerer: 'silent' | 'claimant' | 'another'): void {
     this.#contested.delete(key);
-    if (!contest.link.up || this.#core.phase === 'stopped') return;
-    if (answered) this.#reject(contest.link, contest.message, identifierTaken(contest.message));
-    else this.#accept(contest.link, contest.message);
+    if (!link.up || this.#core.phase === 'stopped') return;
+    if (answerer === 'silent') this.#accept(link, message);
+    else if (answerer === 'claimant') this.#respond(link, message, true, [identifierTaken(message).cause]);
+    else this.#reject(link, message, identifierTaken(message));
   }
 
   #reject(link: AsapLink, message: Registration, refusal: Refusal): void {
@@ -301,6 +308,11 @@ export class Registrations {
     const { elementId } = element;
     link.send({ type: 'registration-response', rejected, poolHandle, elementId, causes });
   }
+}
+
+/** Whether a claim names the ASAP transport that was called. No two processes listen there. */
+function namesCalled({ element: { asapTransport } }: Registration, { openedTo }: AsapLink): boolean {
+  return asapTransport !== undefined && openedTo !== undefined && sameEndpoint(asapTransport, openedTo);
 }
 
 /** RFC 5354 section 3.12.5. */
