@@ -9,6 +9,7 @@ export type { HttpAnswer, HttpRoute, HttpServer } from './http/http-server.ts';
 export { jsonText } from './http/json-text.ts';
 export { numberText } from './http/metric-registry.ts';
 export type { MetricRegistry, Sample } from './http/metric-registry.ts';
+export type { RefusedStateReason, SessionMetrics } from './pool-element/session-metrics.ts';
 export { isOwnHost } from './http/own-host.ts';
 export { serveProbes } from './http/probe-endpoint.ts';
 export { registrarProbes } from './http/registrar-probes.ts';

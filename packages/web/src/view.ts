@@ -68,6 +68,8 @@ export interface ComponentView {
     /** Of its recent calls, such as `3 %` and `12 ms`. */
     readonly errors?: string;
     readonly latency?: string;
+    /** About how many it holds, if it reports them itself. */
+    readonly sessions?: number;
     /** Its calls often fail, or take much longer than at the other servers of its pool. */
     readonly trouble?: 'failing' | 'slow' | undefined;
   };

@@ -159,7 +159,7 @@ export class CallServer implements ServedSessionHandler {
 
   /** @returns the session, or why its state is refused */
   #restore(link: ClientLink, open: Open, cookie: Uint8Array | undefined): HostedSession | string {
-    const { host, service, requestContext } = this.#options;
+    const { host, service, requestContext, meter } = this.#options;
     const { newState } = service;
     if (newState === undefined) return cookie === undefined ? this.#host(link, open.session) : 'no-state';
     try {
@@ -167,9 +167,10 @@ export class CallServer implements ServedSessionHandler {
         openState(this.#options, newState, open, cookie, link.dialect),
       );
       if (typeof state !== 'string') {
-        if (cookie !== undefined) this.#options.meter?.onResume();
+        if (cookie !== undefined) meter?.onResume();
         return this.#host(link, open.session, state);
       }
+      meter?.onStateRefused(state);
       if (state !== 'expired')
         host.log('warn', 'state cookie refused', {
           text: `a client's state was not restored (${state}); check that all servers have the same state keys`,
@@ -178,6 +179,7 @@ export class CallServer implements ServedSessionHandler {
         });
       return state;
     } catch (thrown) {
+      if (cookie !== undefined) meter?.onStateRefused('unusable');
       host.log('error', 'no state made', { text: redactCredentials(String(thrown)) });
       return String(thrown);
     }

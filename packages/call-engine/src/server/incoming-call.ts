@@ -401,11 +401,12 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     this.#work.commit(true, (failure) => (failure ? this.fail(failure) : this.#end('result', value, isText)));
   }
 
-  fail(failure: CallFailure): void {
+  fail(failure: CallFailure, obeysSignal = false): void {
     this.journal?.flush();
     if (this.#isOver) return;
     const value = encodeFailure(this.#link, { ...failure, done: this.#work.doneAfter(failure) });
-    if (!this.#isShed) this.#link.meterOf(this.method)?.onError(this.method, failure.code);
+    const isCancellation = obeysSignal && this.#tally.outcome === 'cancelled';
+    if (!this.#isShed && !isCancellation) this.#link.meterOf(this.method)?.onError(this.method, failure.code);
     this.#tally.count(endingOf(failure));
     this.#end('error', value);
   }

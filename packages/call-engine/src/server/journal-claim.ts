@@ -101,6 +101,9 @@ function journalOf(
     isRepeatable: !link.options.service.once.has(method),
     scheduler: link.options.scheduler,
     send: (segment, details) => session.answer('journal', head.id, segment, details),
-    fail: (failure) => call.abandon(failure),
+    fail: (failure) => {
+      if (failure.code === callFailures.stateRefused) link.options.meter?.onStateRefused('journal');
+      call.abandon(failure);
+    },
   });
 }

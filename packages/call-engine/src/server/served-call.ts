@@ -76,7 +76,8 @@ export interface ServedCall {
   /** Forgets what has been done to the state and the input. @returns the state as it was */
   restart(runsAgain: boolean): object;
   done(result: unknown): void;
-  fail(failure: CallFailure): void;
+  /** @param obeysSignal the handler has only stopped because its signal was aborted */
+  fail(failure: CallFailure, obeysSignal?: boolean): void;
 }
 
 /** `held`: the client has the checkpoint. `unsupported`: its version has none, so nothing was committed. `over`: the call has ended. */

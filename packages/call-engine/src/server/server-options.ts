@@ -1,4 +1,4 @@
-import type { Host } from '@rserpool/core';
+import type { CookieRefusal, Host } from '@rserpool/core';
 import type { ExecutionContext } from '@rserpool/core/internal';
 import type { CallEnding } from './call-ending.ts';
 import type { CallScheduler } from './call-scheduler.ts';
@@ -24,6 +24,8 @@ export interface CallMeter {
   onOutcome(method: string, outcome: CallEnding, waitedMs: number | undefined): void;
   /** A session has arrived with a state. */
   onResume(): void;
+  /** @param reason 'unusable' if the constructor or `migrate` has thrown; 'journal' if the journal of a call's steps cannot be decrypted */
+  onStateRefused(reason: CookieRefusal | 'unusable' | 'journal'): void;
 }
 
 export interface JournalCiphers {

@@ -45,8 +45,9 @@ export function poolTable(
   columns: number,
   rows: number,
 ): readonly string[] {
+  const order = columns === Infinity ? printedOrder(components) : titles;
   const linesWithout = (omitted: readonly Omission[], space: number): readonly string[] =>
-    tableLines(poolRows(components, space, omitted), omitted, columns === Infinity);
+    tableLines(poolRows(components, space, omitted), omitted, order);
   const fits = (lines: readonly string[]): boolean => lines.every(({ length }) => length <= columns);
   const whole = linesWithout([], rows - 1);
   if (fits(whole)) return whole.slice(0, Math.max(0, rows));
@@ -64,13 +65,21 @@ export function poolTable(
   return [...lines.slice(0, Math.max(0, rows - 1)), ...note].slice(0, Math.max(0, rows));
 }
 
-function tableLines(rows: readonly Row[], omitted: readonly string[], isPrinted: boolean): readonly string[] {
-  const shown = titles.filter(
+/** Scripts read the printed table, whose released columns keep their places. Only the sessions that users report have a released one. */
+function printedOrder(components: readonly ComponentView[]): readonly Title[] {
+  const usersReport = sessionsOfUsers(components).size > 0;
+  const last: readonly Title[] = usersReport ? ['ERRORS', 'LATENCY'] : ['ERRORS', 'LATENCY', 'SESSIONS'];
+  return [...titles.filter((title) => !last.includes(title)), ...last];
+}
+
+function tableLines(
+  rows: readonly Row[],
+  omitted: readonly string[],
+  order: readonly Title[],
+): readonly string[] {
+  const shown = order.filter(
     (title, column) => column < 2 || (!omitted.includes(title) && rows.some((row) => Boolean(row[title]))),
   );
-  // Scripts read the printed table, whose released columns keep their places.
-  const isLast = (title: Title): number => Number(title === 'ERRORS' || title === 'LATENCY');
-  if (isPrinted) shown.sort((one, other) => isLast(one) - isLast(other));
   const cells = rows.map((row) => shown.map((title) => row[title] ?? ''));
   return tableText(shown, cells).split('\n');
 }
@@ -88,13 +97,14 @@ function poolRows(
     pools.set(component.pool, pool);
     pool.push(component);
   }
-  const sessions = sessionsOf(components);
+  const ofUsers = sessionsOfUsers(components);
+  const sessionsOf = ({ name, server }: ComponentView): number => ofUsers.get(name) ?? server?.sessions ?? 0;
   const rank = ({ load = 0, server }: ComponentView): number => load + (server?.trouble ? 2 : 0);
   const servers = Math.max(0, Math.floor(space / pools.size) - 1);
   return Array.from(pools, ([pool, elements]): Row[] => {
     const loads = elements.flatMap(({ load }) => load ?? []);
     const load = loads.length === 0 ? undefined : loads.reduce((sum, one) => sum + one, 0) / loads.length;
-    const all = elements.reduce((sum, { name }) => sum + (sessions.get(name) ?? 0), 0);
+    const all = elements.reduce((sum, element) => sum + sessionsOf(element), 0);
     const busiest = elements.toSorted((one, other) => rank(other) - rank(one)).slice(0, servers);
     return [
       {
@@ -103,7 +113,7 @@ function poolRows(
         LOAD: loadText(load, omitted),
         SESSIONS: sessionsText(all),
       },
-      ...busiest.map((element) => serverRow(element, sessions.get(element.name) ?? 0, omitted)),
+      ...busiest.map((element) => serverRow(element, sessionsOf(element), omitted)),
     ];
   }).flat();
 }
@@ -126,7 +136,7 @@ function serverRow(element: ComponentView, sessions: number, omitted: readonly O
 }
 
 /** Sessions with each element, as far as users report them. */
-function sessionsOf(components: readonly ComponentView[]): ReadonlyMap<string, number> {
+function sessionsOfUsers(components: readonly ComponentView[]): ReadonlyMap<string, number> {
   const sums = new Map<string, number>();
   for (const { sessions = {} } of components)
     for (const [name, count] of Object.entries(sessions)) sums.set(name, (sums.get(name) ?? 0) + count);

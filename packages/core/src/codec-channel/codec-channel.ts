@@ -75,6 +75,11 @@ class CodecChannel<M> implements Channel<M>, AssociationHandler {
     return this.#bound.svidProblem;
   }
 
+  /** @internal */
+  get peerExpiresAtMs(): number | undefined {
+    return this.#bound.peerExpiresAtMs;
+  }
+
   get tlsFailure(): string | undefined {
     return this.#bound.tlsFailure;
   }

@@ -139,6 +139,11 @@ export class PoolElementEngine {
     this.#registration.describe(description, userTransport);
   }
 
+  /** Adds the number of sessions to the description. This emits no event, and changes no selection. @internal */
+  reportSessions(count: number): void {
+    this.#registration.reportSessions(count);
+  }
+
   /** Ends the service for new users: deregisters, but keeps answering registrars. */
   drain(): void {
     if (this.#goal !== 'serve') return;

@@ -32,6 +32,8 @@ export class Registration {
   readonly #context: ElementContext;
   #policy: Policy;
   #description: ElementDescription | undefined;
+  /** Is added to the description. */
+  #sessionCount: number | undefined;
   /** Where users connect to, perhaps with wildcards. */
   #listenTransport: Transport;
   #userTransport: Transport;
@@ -51,8 +53,8 @@ export class Registration {
   #policyChanged = false;
   /** The home registrar would select the element although it is drained. */
   #homeSelectsDrained = false;
-  /** Whether the last request was a withdrawal. */
-  #sentWithdrawal = false;
+  /** What the last request was. A 'report' is a re-registration that only brings a new number of sessions. */
+  #lastRequest: 'registration' | 'report' | 'withdrawal' = 'registration';
   /** The home registrar has answered a withdrawal, and nothing else was sent since. */
   #isOut = false;
   /** Number of consecutive failures. */
@@ -91,6 +93,10 @@ export class Registration {
   /** Whether a deregistration response would be the answer to the last request. */
   get awaitsWithdrawal(): boolean {
     return this.#phase === 'requested' && this.#sentWithdrawal;
+  }
+
+  get #sentWithdrawal(): boolean {
+    return this.#lastRequest === 'withdrawal';
   }
 
   get rejected(): boolean {
@@ -178,6 +184,13 @@ export class Registration {
     if (this.#phase === 'retrying' && this.#mustWithdraw()) this.#send();
   }
 
+  /** Registers at once only if nothing else is due and that is harmless. Otherwise the number goes with the next registration. */
+  reportSessions(count: number): void {
+    this.#sessionCount = count;
+    const isIdle = this.#phase === 'resting' && this.#registered && this.#updateTimer === undefined;
+    if (isIdle && !this.#isRsplib() && !reactsToReregistration(this.#policy)) this.#send('report');
+  }
+
   /** The home registrar skips descriptions, as RSPLIB and release 0.1 do. */
   onHomeSelectsDrained(): void {
     if (this.isWithdrawn || !this.isOutOfService || this.#phase === 'stopped') return;
@@ -214,11 +227,11 @@ export class Registration {
     this.#failedAttempts = 0;
     this.#rest();
     hunt.homeServed();
-    const [wasOut, isOut] = [this.#isOut, this.#sentWithdrawal];
+    const [wasOut, isOut, request] = [this.#isOut, this.#sentWithdrawal, this.#lastRequest];
     this.#isOut = isOut;
     if (this.#policyChanged) this.#sendSoon();
-    if (!isOut) emit({ type: 'registered', elementId, causes });
-    else if (!wasOut) emit({ type: 'deregistered' });
+    if (request === 'registration') emit({ type: 'registered', elementId, causes });
+    else if (isOut && !wasOut) emit({ type: 'deregistered' });
   }
 
   /** The home registrar has ended the registration because it expired (RFC 5352 section 3.2). */
@@ -229,7 +242,7 @@ export class Registration {
     if (!this.#sentWithdrawal) this.#context.emit({ type: 'expired', causes });
   }
 
-  #send(): void {
+  #send(request: 'registration' | 'report' = 'registration'): void {
     const { host, hunt, settings, elementId } = this.#context;
     this.#updateTimer?.cancel();
     this.#updateTimer = undefined;
@@ -247,17 +260,23 @@ export class Registration {
       userTransport: this.#userTransport,
       policy: this.#policy,
       ...this.#asapTransport(),
-      ...(this.#description && { description: this.#description }),
+      ...this.#descriptionField(),
     };
     const { poolHandle } = settings;
     const scope = settings.scope !== undefined && { scope: settings.scope };
-    this.#sentWithdrawal = this.isWithdrawn;
+    this.#lastRequest = this.isWithdrawn ? 'withdrawal' : request;
     this.#isOut &&= this.#sentWithdrawal;
     hunt.home.send(
       this.#sentWithdrawal
         ? { type: 'deregistration', poolHandle, elementId, element, ...scope }
         : { type: 'registration', poolHandle, element, wantsRegistrars: true, ...scope },
     );
+  }
+
+  #descriptionField(): Pick<PoolElementParameter, 'description'> {
+    const [description, sessions] = [this.#description, this.#sessionCount];
+    if (description === undefined) return {};
+    return { description: sessions === undefined ? description : { ...description, sessions } };
   }
 
   /** A withdrawal does not wait for the pauses that spare registrars. */
@@ -401,6 +420,11 @@ export class Registration {
     this.#timer?.cancel();
     this.#timer = this.#context.host.setTimer(delayMs, onExpiry);
   }
+}
+
+/** A re-registration resets the degradation counter (RFC 5356 section 5.2.2), and a custom policy may do anything. */
+function reactsToReregistration(policy: Policy): boolean {
+  return policy.name === 'other' || policy.name.includes('degradation');
 }
 
 function sameAddresses(one: Transport, other: Transport): boolean {

@@ -77,6 +77,8 @@ export interface Association {
   readonly svidProblem?: string | undefined;
   /** Whether the certificate that the peer has shown has expired since. Only TLS has it. */
   hasPeerExpired?(): boolean;
+  /** When that certificate expires, in milliseconds since 1970. @internal */
+  readonly peerExpiresAtMs?: number | undefined;
   /** Why TLS failed, which may be no more than a crash of the peer. Known once it is down. */
   readonly tlsFailure?: string | undefined;
   /** Why one side has refused the other's certificate or key, or denied it access. Known once it is down. */

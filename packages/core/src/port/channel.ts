@@ -28,6 +28,8 @@ export interface Channel<Outgoing> {
   readonly names?: readonly string[] | undefined;
   /** See {@link Association.svidProblem}. */
   readonly svidProblem?: string | undefined;
+  /** See {@link Association.peerExpiresAtMs}. @internal */
+  readonly peerExpiresAtMs?: number | undefined;
   /** See {@link Association.tlsFailure}. */
   readonly tlsFailure?: string | undefined;
   /** See {@link Association.denial}. */

@@ -2,7 +2,7 @@ import type { AsapMessage, EnrpMessage, MessageTransport, ServerAnnounce } from 
 import type { AccessRules } from '../access/access-rules.ts';
 import type { Element } from '../handlespace/element.ts';
 import type { Handlespace } from '../handlespace/handlespace.ts';
-import type { ChannelAcceptor } from '../port/channel.ts';
+import type { Channel, ChannelAcceptor } from '../port/channel.ts';
 import type { PeerState } from './enrp/peer.ts';
 import { RegistrarCore } from './registrar-core.ts';
 import type { RegistrarHost, RegistrarEngineOptions } from './registrar-options.ts';
@@ -63,6 +63,14 @@ export class RegistrarEngine {
   reportedForMs(element: Element): number | undefined {
     const series = this.#core.asap.failureReports.seriesOf(element);
     return series && series.lastAtMs - series.firstAtMs;
+  }
+
+  /** The associations on which no element is registered: those of pool users. For metrics. @internal */
+  userChannels(): Channel<AsapMessage>[] {
+    const links = this.#core.asap.links.all();
+    return links.flatMap((link) =>
+      link.openedTo === undefined && link.elements.size === 0 ? link.channel : [],
+    );
   }
 
   get statistics(): RegistrarStatistics {

@@ -77,7 +77,7 @@ function elementView(
   trouble: 'failing' | 'slow' | undefined,
   { report, sessions }: { readonly report: ComponentStatusReport | undefined; readonly sessions: number },
 ): ComponentView {
-  const { elementId, homeRegistrarId, policy, userTransport, state } = element;
+  const { elementId, homeRegistrarId, policy, userTransport, state, description } = element;
   const home = watch.nameOfRegistrar(homeRegistrarId);
   const address = userAddressText(userTransport);
   const load = report?.workload === undefined ? loadOf(policy) : report.workload / fullWorkload;
@@ -95,7 +95,13 @@ function elementView(
     policy: policy.name === 'other' ? policyText(policy) : policy.name,
     title: idText(elementId),
     detail: state === 'serving' ? activity : `${texts.stateText}, ${activity}`,
-    server: { ...texts, state, trouble, isDrained: (element.description?.state ?? 'serving') !== 'serving' },
+    server: {
+      ...texts,
+      state,
+      trouble,
+      isDrained: (description?.state ?? 'serving') !== 'serving',
+      ...(description?.sessions !== undefined && { sessions: description.sessions }),
+    },
     ...(load !== undefined && { load }),
     ...(home !== undefined && { home }),
   };

@@ -1,12 +1,12 @@
 import { idText, serverStates } from '@rserpool/wire';
 import type { Labels, ServerState } from '@rserpool/wire';
 import type { PoolElement } from '../pool-element/pool-element.ts';
+import type { ProtocolLayer } from '../pool-element/protocol-layer.ts';
+import type { SessionMetrics } from '../pool-element/session-metrics.ts';
 import type { Security } from '../security/security.ts';
+import { addCertificateMetrics } from './certificate-metrics.ts';
 import { MetricRegistry } from './metric-registry.ts';
 import type { Probed } from './probe-endpoint.ts';
-
-/** Is called if a server is to have probes, before it listens. It may add metrics. */
-export type OnProbes = (registry: MetricRegistry, element: PoolElement) => void;
 
 /** What a server's probes need beyond its public interface. */
 interface ElementFacts {
@@ -14,7 +14,8 @@ interface ElementFacts {
   readonly security: Security;
   /** Whether a registrar has accepted it, at any time. */
   readonly hasJoined: () => boolean;
-  readonly onProbes: OnProbes;
+  readonly sessionMetrics: SessionMetrics;
+  readonly layer: Pick<ProtocolLayer, 'countSessions' | 'onProbes'>;
 }
 
 let elementCount = 0;
@@ -24,7 +25,7 @@ let elementCount = 0;
  * server stays ready without a registrar, and while it is sick or drained: one outage would otherwise make all servers unready at once.
  */
 export function elementProbes(element: PoolElement, labels: Labels, facts: ElementFacts): Probed {
-  const { pool, security, hasJoined, onProbes } = facts;
+  const { pool, security, hasJoined, sessionMetrics, layer } = facts;
   const isReady = (): boolean => hasJoined() && !element.signal.aborted;
   const state = (): ServerState | 'joining' =>
     hasJoined() || element.status.state !== 'serving' ? element.status.state : 'joining';
@@ -51,12 +52,7 @@ export function elementProbes(element: PoolElement, labels: Labels, facts: Eleme
     '1 while its registrar accepts its registration, in any state; 0 while it is rejected or has no registrar',
     () => Number(element.isRegistered),
   );
-  registry.add(
-    'gauge',
-    'certificate_expiry_timestamp_seconds',
-    'When its certificate or that of its authority expires; +Inf without one',
-    () => (security.validity?.untilMs ?? Infinity) / 1_000,
-  );
+  addCertificateMetrics(registry, security);
   const { host = '', version = '' } = labels;
   registry.add('gauge', 'info', 'Always 1, with its labels host and version', () => [[{ host, version }, 1]]);
   registry.add('gauge', 'load', 'The load that it reports, from 0 to 1, if its policy has one', () => {
@@ -64,7 +60,8 @@ export function elementProbes(element: PoolElement, labels: Labels, facts: Eleme
     return policy !== undefined && 'load' in policy ? policy.load : [];
   });
   registry.add('gauge', 'memory_bytes', 'Resident memory of its process', () => process.memoryUsage.rss());
-  onProbes(registry, element);
+  sessionMetrics.addTo(registry, () => layer.countSessions(element.sessions.size));
+  layer.onProbes(registry, element, sessionMetrics);
   // Without the reason, which may quote the application's errors: these paths answer everybody.
   return { readiness: () => ({ isReady: isReady(), text: state() }), registry };
 }

@@ -1,8 +1,10 @@
 import { CauseCode, causeName, idText } from '@rserpool/wire';
 import type { RegistrarEvent, RegistrarStatistics } from '@rserpool/core';
 import type { Registrar } from '../registrar/registrar.ts';
+import { addCertificateMetrics, addClientCertificateMetric } from './certificate-metrics.ts';
 import { MetricRegistry } from './metric-registry.ts';
 import { addPoolMetrics } from './pool-metrics.ts';
+import { ReasonCounts } from './reason-counts.ts';
 
 type RemovalReason = Extract<RegistrarEvent, { type: 'removed' }>['reason'];
 
@@ -13,10 +15,8 @@ export function registrarMetrics(registrar: Registrar): MetricRegistry {
   const gauge = (name: keyof typeof gauges, read: () => number): void =>
     registry.add('gauge', name, gauges[name], read);
   gauge('ready', () => (registrar.whyNotReady === undefined ? 1 : 0));
-  gauge(
-    'certificate_expiry_timestamp_seconds',
-    () => (registrar.security.validity?.untilMs ?? Infinity) / 1_000,
-  );
+  addCertificateMetrics(registry, registrar.security);
+  addClientCertificateMetric(registry, engine);
   gauge('reload_failed', () => (registrar.security.files?.isBroken === true ? 1 : 0));
   gauge('pools', () => engine.handlespace.poolCount);
   gauge('elements', () => engine.handlespace.elementCount);
@@ -42,12 +42,10 @@ function countCauses(registry: MetricRegistry, registrar: Registrar): void {
     for (const [code, count] of registrar.engine.statistics.rejections) counts.set(code, count);
     return [...counts].map(([code, count]) => [{ cause: causeName(code) }, count]);
   });
-  const removals = new Map(removalReasons.map((reason) => [reason, 0]));
-  registry.add('counter', 'removals_total', 'Servers that left the handlespace, by reason', () =>
-    [...removals].map(([reason, count]) => [{ reason }, count]),
-  );
+  const removals = new ReasonCounts(removalReasons);
+  registry.add('counter', 'removals_total', 'Servers that left the handlespace, by reason', removals.samples);
   registrar.observers.push((event) => {
-    if (event.type === 'removed') removals.set(event.reason, (removals.get(event.reason) ?? 0) + 1);
+    if (event.type === 'removed') removals.count(event.reason);
   });
 }
 
@@ -93,8 +91,6 @@ const counters: Readonly<Record<CounterName, readonly [name: string, help: strin
 const gauges = {
   ready:
     '1 if the registrar serves its clients; 0 while it loads the handlespace from its mentor, if its peers refuse it, or if its certificate has expired',
-  certificate_expiry_timestamp_seconds:
-    'When its certificate or that of its authority expires; +Inf without one',
   reload_failed: '1 while changed certificates, keys or access rules cannot be used',
   pools: 'Pools in the handlespace',
   elements: 'Servers in the handlespace',

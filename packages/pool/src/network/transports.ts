@@ -51,7 +51,12 @@ export async function openTransports(
   try {
     const { security } = options;
     const judgesNames = (): boolean => security.rules?.judgesNames === true;
-    const tcp = new TcpTransport({ ...options, judgesNames, ...(security.tls && { tls: security.tls }) });
+    const tcp = new TcpTransport({
+      ...options,
+      judgesNames,
+      onRefusedHandshake: security.refusedHandshakes.count,
+      ...(security.tls && { tls: security.tls }),
+    });
     security.on('change', () => security.tls && tcp.renewTls(security.tls));
     if (choice.sctp === undefined) return tcp;
     return new TransportSet([

@@ -24,6 +24,7 @@ import type {
 import { endReasonOf } from './serving-mode.ts';
 import type { ServingMode, SessionParts } from './serving-mode.ts';
 import type { UncommittedCause } from './session-log.ts';
+import type { CommitBacklog } from './session-metrics.ts';
 import { yieldingReader } from './yielding-reader.ts';
 
 /** After `serve` has returned, other code may still start a loop or commit. The warning waits this long for that. */
@@ -54,6 +55,8 @@ export class CommitServing implements ServingMode {
   #droppedCount = 0;
   /** The messages whose commit was sent. */
   #committedCount = 0;
+  /** See {@link CommitBacklog.sinceMs}. */
+  #backlogSinceMs = 0;
   /** Set while senders wait for room. */
   #room: Deferred<void> | undefined;
   /** Runs while a close waits for `serve` to return. */
@@ -85,6 +88,7 @@ export class CommitServing implements ServingMode {
       onResealFailed: (thrown) => session.log.write('error', 'cookies threw', formatThrown(thrown)),
       onMessage: (received) => {
         const message = applicationMessage(received);
+        if (this.#backlogCount === 0) this.#backlogSinceMs = session.settings.host.nowMs();
         this.#order.onReceived(message);
         this.inbox.push(message);
         if (!this.#isServing) this.#watchForAbandoned();
@@ -106,6 +110,11 @@ export class CommitServing implements ServingMode {
 
   get mayFinishWork(): boolean {
     return this.#endReason === 'closed' || (this.engine.localEnd === 'closed' && this.#readCount > 0);
+  }
+
+  get commitBacklog(): CommitBacklog | undefined {
+    const messageCount = this.#backlogCount;
+    return messageCount === 0 ? undefined : { messageCount, sinceMs: this.#backlogSinceMs };
   }
 
   /** Calls `serve` only when the client has agreed to commits and its state has arrived. */
@@ -224,6 +233,11 @@ export class CommitServing implements ServingMode {
     return this.inbox.readCount - this.#droppedCount;
   }
 
+  /** The messages that are not committed, whether or not the application has read them. */
+  get #backlogCount(): number {
+    return this.#readCount + this.inbox.unreadCount - this.#committedCount;
+  }
+
   get #isUnattended(): boolean {
     return !this.#isServing && !this.inbox.hasOpenLoop && this.#batches?.hasOpenLoop !== true;
   }
@@ -258,11 +272,10 @@ export class CommitServing implements ServingMode {
   #watchForAbandoned(): void {
     if (!this.#isUnattended || this.#abandonedTimer !== undefined || this.engine.hasEnded) return;
     const committedCount = this.#committedCount;
-    const waitingCount = (): number => this.#readCount + this.inbox.unreadCount - committedCount;
-    if (waitingCount() === 0) return;
+    if (this.#backlogCount === 0) return;
     this.#abandonedTimer = this.#session.settings.host.setTimer(abandonedAfterMs, () => {
       if (this.#isUnattended && this.#committedCount === committedCount && !this.engine.hasEnded) {
-        this.#session.log.serveHasReturned(waitingCount());
+        this.#session.log.serveHasReturned(this.#backlogCount);
         return;
       }
       this.#abandonedTimer = undefined;
@@ -278,7 +291,11 @@ export class CommitServing implements ServingMode {
       throw RSerPoolError.from(thrown);
     }
     if (result === 'too-large') throw stateTooLarge(state?.length ?? 0);
-    if (result === 'sent') this.#committedCount += count;
+    if (result !== 'sent') return;
+    const { host, metrics } = this.#session.settings;
+    this.#committedCount += count;
+    this.#backlogSinceMs = host.nowMs();
+    if (metrics !== undefined) metrics.commitCount++;
   }
 
   /** `serve` need not return at all. A drain sets its own limit, but can be called off. */
@@ -326,6 +343,8 @@ export class CommitServing implements ServingMode {
   #onDown(downReason: DownReason, unacknowledged: readonly Message[]): void {
     const { events, log, hooks, over, down, ended, disconnected } = this.#session;
     const { localEnd } = this.engine;
+    const { commitBacklog } = this;
+    if (commitBacklog !== undefined) this.#session.settings.metrics?.onEndedWith(commitBacklog);
     const uncommittedCount = this.#readCount - this.#committedCount;
     const isComplete = this.#endReason === 'closed' && uncommittedCount === 0;
     const reason = endReasonOf(downReason, localEnd !== undefined && !isComplete);

@@ -56,6 +56,7 @@ import { Registration } from './registration.ts';
 import type { Whereabouts } from './registration.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { ServedSession } from './served-session.ts';
+import { SessionMetrics } from './session-metrics.ts';
 import type { SessionSettings } from './serving-mode.ts';
 import { FinishingSessions } from './finishing-sessions.ts';
 import { drainSessions, waitUntilEmpty, workShare } from './session-drain.ts';
@@ -81,6 +82,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   readonly #layer: ProtocolLayer;
   readonly #sessions: AcceptedSessions;
   readonly #sessionOptions: SessionSettings;
+  readonly #metrics: SessionMetrics;
   readonly #finishing: FinishingSessions;
   readonly #recommendations: Recommendations | undefined;
   readonly #service: ElementService;
@@ -119,6 +121,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       new SharedPlaces(maxSessions, 'sessions', reserveSessions ? 0 : maxSessions),
     );
     this.#finishing = new FinishingSessions(options.processingTimeoutMs);
+    this.#metrics = new SessionMetrics(network.host);
     const elementId = (): number => this.#registration.state?.elementId ?? 0;
     this.#sessionOptions = {
       get elementId() {
@@ -129,6 +132,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       seal: elementSeal(options, network),
       isDraining: () => !this.#service.acceptsSessions,
       isSick: () => this.#service.sickness !== undefined,
+      metrics: this.#metrics,
       // A stored token is an earlier cookie, which the history would refuse.
       ...(options.resumable !== true && { history: new CookieHistory() }),
       ...pick(options, ['profile', 'commits', 'resumable', 'idleTimeoutMs', 'processingTimeoutMs']),
@@ -212,8 +216,13 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     const registrars = registrarPlaces(options, network);
     let hasJoined = false;
     try {
-      const { onProbes } = layer;
-      const facts = { pool: options.pool, security: network.security, hasJoined: () => hasJoined, onProbes };
+      const facts = {
+        pool: options.pool,
+        security: network.security,
+        hasJoined: () => hasJoined,
+        sessionMetrics: element.#metrics,
+        layer,
+      };
       element.#probes = await openProbes(
         options,
         (...entry) => network.host.log(...entry),
@@ -244,7 +253,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     }
     hasJoined = true;
     updates?.start(element.#registration);
-    layer.onJoined(element, reportsTo(element.#service, updates));
+    layer.onJoined(element, reportsTo(element.#service, element.#registration, updates));
     return element;
   }
 
@@ -495,7 +504,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       : `the server is ${this.status.state}`;
     if (refusal === undefined) {
       this.#sessions.addServed(session, address);
-      session.hooks.onError = (thrown) => this.#emitServeError(thrown, session);
+      session.hooks.onError = (thrown) => this.#onServeError(thrown, session);
       const served = session.start(() => this.#serve(session));
       void this.#finishing.follow(session, served);
       void this.#policyUpdates?.follow(session);
@@ -515,7 +524,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     await Promise.all([...results, this.#options.serve?.(session)]);
   }
 
-  #emitServeError(error: unknown, session: ServedSession): void {
+  #onServeError(error: unknown, session: ServedSession): void {
+    this.#metrics.exceptionCount++;
     const log = (thrown: unknown, name: string): void => this.#listenerFailed(thrown, name);
     new EventDispatcher<PoolElementEvents>(this, log).emit('serve-error', error, session);
   }

@@ -116,6 +116,10 @@ export class Registration {
     this.#agent?.describe(description, userTransport);
   }
 
+  reportSessions(count: number): void {
+    this.#agent?.reportSessions(count);
+  }
+
   /** Deregisters and ends within this time. */
   stop(limitMs: number): void {
     this.#stopLimitMs = limitMs;

@@ -4,6 +4,7 @@ import type { ServedSessionEvents } from './served-session-types.ts';
 
 interface StateOwner {
   readonly events: EventDispatcher<ServedSessionEvents>;
+  onRefused(reason: StateRefusal): void;
   hasReadMessages(): boolean;
   /** A listener that was attached late does not get the state, because a getter has delivered it. */
   onListenerSkipped(): void;
@@ -49,6 +50,7 @@ export class RestoredState {
   }
 
   onRefused(reason: StateRefusal): void {
+    this.#owner.onRefused(reason);
     this.#owner.events.emitAndRetain('state-refused', [reason], (wasHeard) => this.#isCurrent(wasHeard));
   }
 

@@ -29,6 +29,7 @@ import type {
 } from './served-session-types.ts';
 import type { ServingMode, SessionSettings } from './serving-mode.ts';
 import { SessionLog } from './session-log.ts';
+import type { CommitBacklog } from './session-metrics.ts';
 
 export type * from './served-session-types.ts';
 
@@ -85,6 +86,7 @@ export class ServedSession
     );
     this.#restored = new RestoredState({
       events: this.#events,
+      onRefused: (reason) => options.metrics?.refusedStates.count(reason),
       hasReadMessages: () => this.#mode.inbox.readCount > 0,
       onListenerSkipped: () => this.listenerCount('state') > 0 && this.#log.stateListenerSkipped(),
     });
@@ -128,6 +130,11 @@ export class ServedSession
   /** Whether a drain waits for `serve` after the session's end. If the server has closed it, only messages are worth that. @internal */
   get mayFinishWork(): boolean {
     return this.#mode.mayFinishWork;
+  }
+
+  /** Undefined without commits, and while no message waits for one. @internal */
+  get commitBacklog(): CommitBacklog | undefined {
+    return this.#mode.commitBacklog;
   }
 
   /**

@@ -21,6 +21,7 @@ import type {
   ServedSessionEvents,
 } from './served-session-types.ts';
 import type { SessionLog } from './session-log.ts';
+import type { CommitBacklog, SessionMetrics } from './session-metrics.ts';
 
 /** @internal */
 export interface SessionSettings extends ServedSessionOptions {
@@ -30,6 +31,7 @@ export interface SessionSettings extends ServedSessionOptions {
   readonly isDraining?: () => boolean;
   /** Whether the server's health check fails. */
   readonly isSick?: () => boolean;
+  readonly metrics?: SessionMetrics;
 }
 
 /** The parts of a `ServedSession` that both modes use. @internal */
@@ -52,6 +54,7 @@ export interface ServingMode {
   readonly inbox: Inbox<ApplicationMessage>;
   readonly endReason: ServedSessionEndReason | undefined;
   readonly mayFinishWork: boolean;
+  readonly commitBacklog?: CommitBacklog | undefined;
   serve(serve: () => unknown): Promise<void>;
   carry(layerOn: (engine: ServedSessionEngine) => ServedSessionHandler): void;
   reader(): AsyncIterator<ApplicationMessage, undefined>;

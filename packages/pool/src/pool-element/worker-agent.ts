@@ -77,6 +77,10 @@ class WorkerAgent implements ElementAgent {
     this.#command({ type: 'describe', description, userTransport });
   }
 
+  reportSessions(count: number): void {
+    this.#command({ type: 'report-sessions', count });
+  }
+
   stop(limitMs: number): void {
     this.#command({ type: 'stop', limitMs });
   }

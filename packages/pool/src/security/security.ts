@@ -1,7 +1,8 @@
 import { EventEmitter } from 'node:events';
 import type { AccessRules } from '@rserpool/core';
-import { clearInterval, clearTimeout, setInterval, setTimeout } from '@rserpool/transport';
+import { clearInterval, clearTimeout, handshakeRefusals, setInterval, setTimeout } from '@rserpool/transport';
 import type { TlsTransportOptions } from '@rserpool/transport';
+import { ReasonCounts } from '../http/reason-counts.ts';
 import type { Log } from '../log.ts';
 import type { TransportOptions } from '../network/transport-choice.ts';
 import { readSecrets } from './credential.ts';
@@ -26,6 +27,7 @@ export class Security extends EventEmitter<{
   readonly files: WatchedFiles<Secrets> | undefined;
   /** Of this component's certificate. */
   validity: Validity | undefined;
+  readonly refusedHandshakes = new ReasonCounts(handshakeRefusals);
   readonly #givenTls: TlsTransportOptions | undefined;
   readonly #log: Log;
   readonly #warnings: NodeJS.Timeout | undefined;

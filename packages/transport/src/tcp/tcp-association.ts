@@ -37,7 +37,7 @@ export class TcpAssociation implements Association {
   isPeerStalled = false;
   /** Only with TLS. */
   handshakes: RepeatedHandshake | undefined;
-  hasPeerExpired?: () => boolean;
+  peerExpiresAtMs: number | undefined;
   readonly #options: TcpAssociationOptions;
   readonly #socket: Socket;
   readonly #decoder: FrameDecoder;
@@ -189,6 +189,10 @@ export class TcpAssociation implements Association {
     this.#isDismissed = true;
     this.#sayAbort(text);
     this.#finish('aborted');
+  }
+
+  hasPeerExpired(): boolean {
+    return (this.peerExpiresAtMs ?? Infinity) <= Date.now();
   }
 
   /** The connection of the connecting side is established, including TLS. */

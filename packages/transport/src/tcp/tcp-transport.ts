@@ -16,6 +16,7 @@ import { SharedIntervals } from './shared-intervals.ts';
 import { tcpTarget, tcpTransportOf } from './tcp-address.ts';
 import { TcpAssociation } from './tcp-association.ts';
 import { TlsLayer } from './tls-layer.ts';
+import type { HandshakeRefusal } from './tls-peer.ts';
 import type { TlsTransportOptions } from './tls-options.ts';
 
 export interface TcpTransportOptions {
@@ -25,6 +26,8 @@ export interface TcpTransportOptions {
   readonly namesOf?: (address: string) => readonly string[];
   /** Whether access depends on alternative names at present. A peer's new certificate must then have all those of its last one. */
   readonly judgesNames?: () => boolean;
+  /** For metrics. @internal */
+  readonly onRefusedHandshake?: (reason: HandshakeRefusal) => void;
   /** Defaults: defaultTransportLimits. */
   readonly limits?: Partial<TransportLimits>;
   /** Defaults: defaultTransportTiming. */
@@ -55,9 +58,11 @@ export class TcpTransport implements TransportPort {
     this.#log = limitedLog(options.log);
     this.#parts = unfinishedBytes(this.#limits);
     this.#held = unfinishedBytes(this.#limits);
-    const { tls, namesOf, judgesNames } = options;
+    const { tls, namesOf, judgesNames, onRefusedHandshake } = options;
     const { handshakeTimeoutMs } = this.#timing;
-    this.#tls = tls && new TlsLayer(tls, { log: this.#log, handshakeTimeoutMs, namesOf, judgesNames });
+    this.#tls =
+      tls &&
+      new TlsLayer(tls, { log: this.#log, handshakeTimeoutMs, namesOf, judgesNames, onRefusedHandshake });
   }
 
   /** Uses other certificates or keys from now on. Connections end whose key is gone, or whose peer has no trusted certificate. */

@@ -9,8 +9,15 @@ import { RepeatedHandshake, innerOptions } from './repeated-handshake.ts';
 import type { Handshaker, Side } from './repeated-handshake.ts';
 import type { TcpAssociation } from './tcp-association.ts';
 import type { TlsTransportOptions } from './tls-options.ts';
-import { authoritiesIn, peerWithCertificate, peerWithKey, tlsFailureText, whyRefused } from './tls-peer.ts';
-import type { TlsPeer } from './tls-peer.ts';
+import {
+  authoritiesIn,
+  handshakeRefusalOf,
+  peerWithCertificate,
+  peerWithKey,
+  tlsFailureText,
+  whyRefused,
+} from './tls-peer.ts';
+import type { HandshakeRefusal, TlsPeer } from './tls-peer.ts';
 import { withRedactedErrors } from './tls-options.ts';
 
 /** A server that takes longer to hang up has not judged a certificate, but is busy. */
@@ -24,6 +31,7 @@ interface Surroundings {
   /** The configured host names that have led to an address. */
   readonly namesOf: ((address: string) => readonly string[]) | undefined;
   readonly judgesNames: (() => boolean) | undefined;
+  readonly onRefusedHandshake: ((reason: HandshakeRefusal) => void) | undefined;
 }
 
 interface Connection {
@@ -170,18 +178,26 @@ export class TlsLayer {
       this.#secured(associate(socket), { socket, peer, side: 'server' }, options, this.#acceptAgain);
     });
     server.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
-      const code: unknown = socket.authorizationError; // a text or null, whatever Node's types say
-      const text = `TLS: ${tlsFailureText(typeof code === 'string' ? { code, message: code } : error)}`;
-      // Clients try several registrars at once and drop all but one, and probes only connect. One that refuses this side logs why.
-      const wasDropped = typeof code !== 'string' && (error.code === 'ECONNRESET' || error.code === 'EPIPE');
-      this.#around.log(wasDropped ? 'debug' : 'warn', 'connection refused', {
-        text: wasDropped ? 'TLS: the peer hung up during the handshake' : text,
-        // A socket that is closed already no longer knows its peer.
-        ...(socket.remoteAddress !== undefined && { address: socket.remoteAddress, port: socket.remotePort }),
-      });
+      this.#reportRefusal(error, socket);
       socket.destroy();
     });
     return server;
+  }
+
+  #reportRefusal(error: NodeJS.ErrnoException, socket: TLSSocket): void {
+    const { log, onRefusedHandshake } = this.#around;
+    // Node has closed the TLS socket of a refused certificate, and only the TCP socket below it remembers the peer.
+    const { remoteAddress: address, remotePort: port } = (socket as { _parent?: Socket })._parent ?? socket;
+    const peer = address !== undefined && { address, port };
+    const code: unknown = socket.authorizationError; // a text or null, whatever Node's types say
+    const failure = typeof code === 'string' ? { code, message: code } : error;
+    // Clients try several registrars at once and drop all but one, and probes only connect. One that refuses this side logs why.
+    if (failure.code === 'ECONNRESET' || failure.code === 'EPIPE') {
+      log('debug', 'connection refused', { text: 'TLS: the peer hung up during the handshake', ...peer });
+      return;
+    }
+    onRefusedHandshake?.(handshakeRefusalOf(failure.code));
+    log('warn', 'connection refused', { text: `TLS: ${tlsFailureText(failure)}`, ...peer });
   }
 
   /** @param repeat takes its side of a handshake over a stream inside the connection */
@@ -200,6 +216,7 @@ export class TlsLayer {
         connection.verifiedWith = verifiedWith;
         association.names = shown.names;
         association.svidProblem = shown.svidProblem;
+        association.peerExpiresAtMs = shown.expiresAtMs;
         handshakes.stopWaiting();
       };
     });
@@ -207,7 +224,7 @@ export class TlsLayer {
     association.identity = peer.identity;
     association.names = peer.names;
     association.svidProblem = peer.svidProblem;
-    association.hasPeerExpired = () => (connection.peer.expiresAtMs ?? Infinity) <= Date.now();
+    association.peerExpiresAtMs = peer.expiresAtMs;
     association.handshakes = handshakes;
     this.#connections.add(connection);
     socket.once('close', () => this.#connections.delete(connection));
@@ -227,9 +244,11 @@ export class TlsLayer {
         handshakes.demand(() => this.#dismissUnlessTrusted(connection), association.roundTripTimeMs());
       else {
         handshakes.stopWaiting();
-        // While an authority is replaced, the peer may be waiting for the new certificate.
+        // While an authority is replaced, the peer may be waiting for the new certificate. A registrar also needs it, since it
+        // reports when the certificates of its clients expire.
         const isNew = before[side]?.cert !== options[side]?.cert;
-        if (isNew && authoritiesIn(options[side]).publicKeys.size > 1) handshakes.start();
+        const isWanted = side === 'client' || authoritiesIn(options[side]).publicKeys.size > 1;
+        if (isNew && isWanted) handshakes.start();
       }
     }
   }

@@ -107,32 +107,54 @@ function asIdentity(name: unknown): string | undefined {
   return isName && Buffer.byteLength(name) <= maxIdentityBytes ? name : undefined;
 }
 
-const causes: readonly (readonly [pattern: RegExp, meaning: string])[] = [
-  [/CERT_HAS_EXPIRED/, "the peer's certificate has expired"],
-  [/CERT_NOT_YET_VALID/, "the peer's certificate is not valid yet: check the clocks"],
+/** Why a listener has refused a TLS handshake. */
+export const handshakeRefusals = [
+  'expired',
+  'not-yet-valid',
+  'untrusted',
+  'not-tls',
+  'timeout',
+  'other',
+] as const;
+
+export type HandshakeRefusal = (typeof handshakeRefusals)[number];
+
+const causes: readonly (readonly [pattern: RegExp, refusal: HandshakeRefusal, meaning: string])[] = [
+  [/CERT_HAS_EXPIRED/, 'expired', "the peer's certificate has expired"],
+  [/CERT_NOT_YET_VALID/, 'not-yet-valid', "the peer's certificate is not valid yet: check the clocks"],
   [
     /UNABLE_TO_GET_ISSUER_CERT$/,
+    'untrusted',
     "the peer's certificate is not from a trusted authority: the file of authorities has an intermediate one, but lacks its root",
   ],
   [
     /SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)|CERT_SIGNATURE/,
+    'untrusted',
     "the peer's certificate is not from a trusted authority",
   ],
-  [/INVALID_PURPOSE/, "the peer's certificate lacks the usage serverAuth or clientAuth"],
-  [/CERTIFICATE_REQUIRED/, 'the peer wants a client certificate'],
-  [/BINDER|ILLEGAL_PARAMETER|DECRYPT_ERROR|BAD_RECORD_MAC/, 'the pre-shared keys differ'],
+  [/INVALID_PURPOSE/, 'other', "the peer's certificate lacks the usage serverAuth or clientAuth"],
+  [/CERTIFICATE_REQUIRED/, 'other', 'the peer wants a client certificate'],
+  [/BINDER|ILLEGAL_PARAMETER|DECRYPT_ERROR|BAD_RECORD_MAC/, 'other', 'the pre-shared keys differ'],
   [
     /HANDSHAKE_FAILURE|PSK_IDENTITY|NO_SUITABLE_SIGNATURE/,
+    'other',
     "the key's name is unknown, or only one side uses pre-shared keys",
   ],
-  [/WRONG_VERSION_NUMBER/, 'the peer does not speak TLS'],
-  [/ECONNRESET/, 'the peer hung up during the handshake: does it speak TLS?'],
+  [/WRONG_VERSION_NUMBER/, 'not-tls', 'the peer does not speak TLS'],
+  [/ECONNRESET/, 'other', 'the peer hung up during the handshake: does it speak TLS?'],
 ];
+
+/** @param code of Node's error, or of OpenSSL's verification */
+export function handshakeRefusalOf(code = ''): HandshakeRefusal {
+  if (code === 'ERR_TLS_HANDSHAKE_TIMEOUT') return 'timeout';
+  if (code === 'ERR_SSL_HTTP_REQUEST') return 'not-tls';
+  return causes.find(([pattern]) => pattern.test(code))?.[1] ?? 'other';
+}
 
 /** The cause of a failed handshake in plain words, with OpenSSL's code. */
 export function tlsFailureText(error: { code?: unknown; reason?: unknown; message: string }): string {
   const code = String(error.code);
-  const meaning = causes.find(([pattern]) => pattern.test(code))?.[1];
+  const meaning = causes.find(([pattern]) => pattern.test(code))?.[2];
   if (meaning !== undefined) return `${meaning} [${code}]`;
   return code.startsWith('ERR_SSL') ? String(error.reason) : error.message;
 }

@@ -32,8 +32,8 @@ export function callLayer(
     isBusy: () => service.busy.runs > 0 || service.steps.work.size > 0,
     lastingWork: service.steps.work,
     onStateKey: events.onStateKey,
-    onProbes(registry, element) {
-      meter.addTo(registry, scheduler);
+    onProbes(registry, element, sessions) {
+      meter.addTo(registry, scheduler, sessions);
       events.onWaiting(element);
     },
     onJoined(element, reports) {

@@ -1,7 +1,7 @@
 import { callEndings, callFailures } from '@rserpool/call-engine';
 import type { CallEnding, CallMeter, CallScheduler } from '@rserpool/call-engine';
 import { numberText } from '@rserpool/pool/internal';
-import type { MetricRegistry, Sample } from '@rserpool/pool/internal';
+import type { MetricRegistry, RefusedStateReason, Sample, SessionMetrics } from '@rserpool/pool/internal';
 import { RecentCalls } from './recent-calls.ts';
 
 const boundsSeconds = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, Infinity];
@@ -35,12 +35,15 @@ export class CallMetrics implements CallMeter {
   readonly #methods: ReadonlyMap<string, MethodCounts>;
   readonly #unknown = new MethodCounts(callFailures.unknownMethod);
   #resumed = 0;
+  /** Undefined without probes. */
+  #sessions: SessionMetrics | undefined;
 
   constructor(methods: readonly string[]) {
     this.#methods = new Map(methods.map((method) => [method, new MethodCounts(callFailures.failed)]));
   }
 
-  addTo(registry: MetricRegistry, scheduler: CallScheduler): void {
+  addTo(registry: MetricRegistry, scheduler: CallScheduler, sessions: SessionMetrics): void {
+    this.#sessions = sessions;
     const all = new Map([...this.#methods, [unknownMethod, this.#unknown]]);
     registry.add('counter', 'calls_total', 'Calls that have arrived, by method', () =>
       [...all].map(([method, { calls }]) => [{ method }, calls]),
@@ -133,6 +136,10 @@ export class CallMetrics implements CallMeter {
 
   onResume(): void {
     this.#resumed++;
+  }
+
+  onStateRefused(reason: RefusedStateReason): void {
+    this.#sessions?.refusedStates.count(reason);
   }
 
   #addStepCounters(registry: MetricRegistry): void {

@@ -97,7 +97,7 @@ export class HandlerRun {
       this.#served.done(result === streamEnd ? undefined : result);
     } catch (thrown) {
       this.#restIfIdle();
-      this.#served.fail(this.#safeFailureOf(thrown));
+      this.#served.fail(this.#safeFailureOf(thrown), this.#obeysSignal(thrown));
       if (this.#running !== undefined) this.#call.onCancel();
     }
     this.#isOver = true;
@@ -264,6 +264,16 @@ export class HandlerRun {
     this.#hasReturned = true;
   }
 
+  /** Whether an exception only says that the call's signal has stopped the handler. */
+  #obeysSignal(thrown: unknown): boolean {
+    try {
+      const isError = types.isNativeError(thrown) || thrown instanceof Error; // Node 20's DOMException is not native
+      return isError && thrown.name === 'AbortError' && this.#call.signal.aborted;
+    } catch {
+      return false; // its name is a getter that throws
+    }
+  }
+
   /** Reading an exception can throw too, as with a getter or a proxy. That must not crash the server. */
   #safeFailureOf(thrown: unknown): CallFailure {
     try {
@@ -285,9 +295,7 @@ export class HandlerRun {
       const text = `${this.#call.method}: its error '${code}' cannot be sent, because ${rejection}`;
       return { code: callFailures.notData, message: text, done };
     }
-    const isObeying =
-      types.isNativeError(thrown) && thrown.name === 'AbortError' && this.#call.signal.aborted;
-    if (!isObeying)
+    if (!this.#obeysSignal(thrown))
       HandlerCall.runInContext(this.#call, () =>
         this.#handler.log('error', 'handler threw', {
           text: formatThrown(thrown),

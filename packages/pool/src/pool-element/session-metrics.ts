@@ -1,0 +1,95 @@
+import type { Host, StateRefusal } from '@rserpool/core';
+import type { MetricRegistry } from '../http/metric-registry.ts';
+import { ReasonCounts } from '../http/reason-counts.ts';
+
+/** Only RPC has 'unusable', if a constructor or `migrate` throws on the state, and 'journal', for the steps of a call. @internal */
+export type RefusedStateReason = StateRefusal | 'unusable' | 'journal';
+
+const refusedStateReasons: readonly RefusedStateReason[] = [
+  ...(['unknown-key', 'forged', 'malformed', 'unknown-version', 'expired'] as const),
+  ...(['stale', 'late', 'too-large', 'unusable', 'journal'] as const),
+];
+
+/** A client leaves a server that does not commit, perhaps between two scrapes. So an ended session's wait is reported this much longer. */
+const keepsWaitMs = 60_000;
+
+/** The messages of a session that its server has received and not committed. @internal */
+export interface CommitBacklog {
+  readonly messageCount: number;
+  /** The time of the last commit, or of the first message's arrival if none was waiting then. */
+  readonly sinceMs: number;
+}
+
+/** Counts what happens in the sessions of one server. @internal */
+export class SessionMetrics {
+  readonly refusedStates = new ReasonCounts(refusedStateReasons);
+  commitCount = 0;
+  exceptionCount = 0;
+  readonly #host: Host;
+  /** The longest wait for a commit among the sessions that have ended recently. */
+  #endedWait = { lastedMs: 0, keptUntilMs: -Infinity };
+
+  constructor(host: Host) {
+    this.#host = host;
+  }
+
+  onEndedWith({ sinceMs }: CommitBacklog): void {
+    const nowMs = this.#host.nowMs();
+    const lastedMs = nowMs - sinceMs;
+    if (lastedMs >= this.#endedWaitMs(nowMs))
+      this.#endedWait = { lastedMs, keptUntilMs: nowMs + keepsWaitMs };
+  }
+
+  /** Adds the metrics that every server has. */
+  addTo(registry: MetricRegistry, countSessions: () => number): void {
+    registry.add(
+      'gauge',
+      'sessions',
+      'Open sessions; with serve, at least one for each connection',
+      countSessions,
+    );
+    registry.add(
+      'counter',
+      'refused_states_total',
+      'States of sessions, tokens and step journals that it has not restored, by reason',
+      this.refusedStates.samples,
+    );
+  }
+
+  /** Adds the metrics of the message API. @param backlogs of the open sessions */
+  addMessageMetricsTo(registry: MetricRegistry, backlogs: () => readonly CommitBacklog[]): void {
+    registry.add(
+      'counter',
+      'exceptions_total',
+      "Exceptions of the option 'serve' or 'cookies', or of a session's listeners; only with the message API",
+      () => this.exceptionCount,
+    );
+    registry.add(
+      'counter',
+      'commits_total',
+      'Commits that it has sent; only with the message API',
+      () => this.commitCount,
+    );
+    registry.add(
+      'gauge',
+      'uncommitted_messages',
+      'Messages of open sessions that it has received and not committed; only with the message API',
+      () => backlogs().reduce((sum, { messageCount }) => sum + messageCount, 0),
+    );
+    registry.add(
+      'gauge',
+      'uncommitted_age_seconds',
+      'The longest time for which a session has had messages but no commit, including sessions that ended in the last minute; only with the message API',
+      () => this.#longestWaitMs(backlogs()) / 1_000,
+    );
+  }
+
+  #longestWaitMs(backlogs: readonly CommitBacklog[]): number {
+    const nowMs = this.#host.nowMs();
+    return backlogs.reduce((most, { sinceMs }) => Math.max(most, nowMs - sinceMs), this.#endedWaitMs(nowMs));
+  }
+
+  #endedWaitMs(nowMs: number): number {
+    return nowMs < this.#endedWait.keptUntilMs ? this.#endedWait.lastedMs : 0;
+  }
+}
