@@ -89,6 +89,21 @@ groups:
         annotations:
           summary: The certificate of {{ $labels.instance }} has less than 14 days left
 
+      # Clients and proxies have no metric for their certificates, so their registrars report them.
+      - alert: ClientCertificateExpires
+        expr: min by (identity, address) (rserpool_registrar_client_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: The certificate of the client {{ $labels.identity }} at {{ $labels.address }} has less than 14 days left
+
+      - alert: HandshakesRefused
+        expr: >-
+          sum by (instance, reason) (increase(rserpool_registrar_refused_handshakes_total{reason!="timeout"}[10m])) > 0
+          or sum by (instance, reason) (increase(rserpool_server_refused_handshakes_total{reason!="timeout"}[10m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: The process {{ $labels.instance }} refuses TLS handshakes ({{ $labels.reason }}), and logs their addresses
+
       - alert: ReloadFailed
         expr: rserpool_registrar_reload_failed == 1
         for: 1m
@@ -110,8 +125,18 @@ groups:
         annotations:
           summary: Servers have left their pools without saying so ({{ $labels.reason }})
 
+      # Only a server's home registrar counts these reasons, so the sum has each server once.
+      - alert: ManyServersLost
+        expr: >-
+          sum(increase(rserpool_registrar_removals_total{reason=~"expired|keep-alive-unanswered|association-lost|adoption-failed|reported"}[5m])) >= 3
+          > 0.3 * max(max_over_time(rserpool_registrar_elements[5m]))
+        labels: { severity: critical }
+        annotations:
+          summary: The registrars have lost about {{ $value | printf "%.0f" }} servers within five minutes
+
+      # Any lookup of an empty pool counts as unknownPoolHandle. PoolVanished reports a pool that should not be empty.
       - alert: RequestsRefused
-        expr: sum by (instance, cause) (increase(rserpool_registrar_rejections_total[10m])) > 0
+        expr: sum by (instance, cause) (increase(rserpool_registrar_rejections_total{cause!="unknownPoolHandle"}[10m])) > 0
         labels: { severity: warning }
         annotations:
           summary: The registrar {{ $labels.instance }} refuses requests ({{ $labels.cause }})
@@ -248,6 +273,34 @@ groups:
         annotations:
           summary: In the pool {{ $labels.pool }}, calls take {{ $value | humanizeDuration }} at the server {{ $labels.server }} on {{ $labels.host }}
 
+      # A new server may refuse all states before its first scrape, which `increase` would miss. Expired tokens are normal.
+      - alert: StatesRefused
+        expr: >-
+          (
+            increase(rserpool_server_refused_states_total{reason!="expired"}[10m]) > 0
+            or (rserpool_server_refused_states_total{reason!="expired"} > 0 unless rserpool_server_refused_states_total offset 10m)
+          ) * on (pool, server) group_left (host) server:rserpool_host:info
+        labels: { severity: warning }
+        annotations:
+          summary: In the pool {{ $labels.pool }}, the server {{ $labels.server }} on {{ $labels.host }} refuses the states of sessions ({{ $labels.reason }})
+
+      - alert: ServeThrows
+        expr: >-
+          (
+            increase(rserpool_server_exceptions_total[10m]) > 0
+            or (rserpool_server_exceptions_total > 0 unless rserpool_server_exceptions_total offset 10m)
+          ) * on (pool, server) group_left (host) server:rserpool_host:info
+        labels: { severity: warning }
+        annotations:
+          summary: In the pool {{ $labels.pool }}, exceptions end sessions at the server {{ $labels.server }} on {{ $labels.host }}
+
+      # By default, a client waits 30 s for a commit. If you raise its commitTimeoutMs, raise this time too.
+      - alert: CommitsStall
+        expr: (rserpool_server_uncommitted_age_seconds > 25) * on (pool, server) group_left (host) server:rserpool_host:info
+        labels: { severity: warning }
+        annotations:
+          summary: In the pool {{ $labels.pool }}, a session has had no commit for {{ $value | humanizeDuration }} at the server {{ $labels.server }} on {{ $labels.host }}
+
       - alert: ServerUnreachable
         expr: max by (pool, server, host) (rserpool_registrar_server_unreachable_seconds) >= 30
         labels: { severity: warning }
@@ -285,6 +338,15 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The server {{ if $labels.server }}{{ $labels.server }} on {{ $labels.host }} {{ end }}at {{ $labels.instance }} does not answer
+
+  - name: rserpool-gateways
+    rules:
+      - alert: ProxyStale
+        expr: rserpool_gateway_stale == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The proxy {{ $labels.instance }} reaches no registrar, and uses an old list of the pool {{ $labels.pool }}
 
   - name: rserpool-sara
     rules:

@@ -11,3 +11,7 @@ scrape_configs:
   - job_name: rserpool-servers
     dns_sd_configs:
       - names: [_http._tcp.servers.default.svc.cluster.local]
+  # The commands proxy, dns, gateway and register, at the address of their --metrics.
+  - job_name: rserpool-gateways
+    static_configs:
+      - targets: []

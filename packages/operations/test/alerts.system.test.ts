@@ -51,6 +51,9 @@ const membership = ({ connected = '1x20', registered = '1x20', ready = '1x20' })
 });
 const partnerOf = (instance: string, address = '10.9.0.100:5060'): string =>
   `rserpool_sara_partner_connected{instance="${instance}",address="${address}"}`;
+const refusedStates = (reason: string) => ofServer('refused_states_total', '0x2', `reason="${reason}"`);
+const lost = 'removals_total{reason="keep-alive-unanswered"}';
+const clientExpiry = 'client_certificate_expiry_timestamp_seconds{identity="client",address="10.0.0.9"}';
 const [many, few] = ['0+1000x20', '0+2x20'];
 const unreachable = 'server_unreachable_seconds{pool="orders",server="0x2",host="b"}';
 
@@ -132,7 +135,22 @@ const situations: readonly (readonly [
   ['AccessDenied', { access_denials_total: '0x15 1x5' }],
   ['AccessDenied', { scope_conflicts_total: '0x15 1x5' }],
   ['ServersDie', { 'removals_total{reason="association-lost"}': '0x15 1x5' }],
+  [['ServersDie', 'ManyServersLost'], { [lost]: '0x17 4x3', elements: '10x17 6x3' }],
+  ['ServersDie', { [lost]: '0x17 4x3', elements: '100x17 96x3' }],
   ['RequestsRefused', { 'rejections_total{cause="inconsistentPolicy"}': '0x15 1x5' }],
+  [undefined, { 'rejections_total{cause="unknownPoolHandle"}': '0+5x20' }],
+  ['ClientCertificateExpires', { [clientExpiry]: '90000x20' }],
+  [undefined, { [clientExpiry]: '90000x10 9000000x10' }],
+  ['HandshakesRefused', { 'refused_handshakes_total{reason="expired"}': '0x15 1x5' }],
+  ['HandshakesRefused', { [ofServer('refused_handshakes_total', '0x2', 'reason="untrusted"')]: '0x15 1x5' }],
+  ['StatesRefused', { [refusedStates('unknown-key')]: '0x15 30x5' }],
+  ['StatesRefused', { [refusedStates('unknown-key')]: '_x15 30x5' }],
+  [undefined, { [refusedStates('unknown-key')]: '30x20' }],
+  [undefined, { [refusedStates('expired')]: '0+5x20' }],
+  ['ServeThrows', { [ofServer('exceptions_total', '0x2')]: '0x15 1x5' }],
+  ['CommitsStall', { [ofServer('uncommitted_age_seconds', '0x2')]: '0x19 30' }],
+  [undefined, { [ofServer('uncommitted_age_seconds', '0x2')]: '10x20' }],
+  ['ProxyStale', { 'rserpool_gateway_stale{pool="orders"}': '0x15 1x5' }],
 ];
 
 test.skipIf(noPromtool)('in each situation promtool fires its alert and no other', () => {
