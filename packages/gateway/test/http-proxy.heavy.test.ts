@@ -205,3 +205,23 @@ test.each([
   };
   expect([await twice('ann'), await twice('bob'), await twice('')]).toEqual([1, 1, 2]);
 });
+
+test.each([
+  ['has ended', 'Content-Length: 2\r\n\r\nno'],
+  ['is under way', 'Content-Length: 9\r\n\r\nno'],
+])('a client that stops its upload when the refusal %s has made one request', async (_, rest) => {
+  const refusing = createTcpServer((socket) =>
+    socket.on('error', vi.fn()).once('data', () => socket.write(`HTTP/1.1 413 Too Large\r\n${rest}`)),
+  );
+  const { port, log, entries } = await proxyTo([await listen(refusing)]);
+  const client = open(port).on('error', vi.fn());
+  let received = '';
+  client.on('data', (data) => (received += String(data)));
+  client.write('PUT / HTTP/1.1\r\nHost: web\r\nContent-Length: 1000000\r\n\r\nabc');
+  await until(() => received.endsWith('no'));
+  client.end();
+  await until(() => client.closed && entries().length > 0);
+  expect(received.match(/HTTP\/1.1 \d+/g)).toEqual(['HTTP/1.1 413']);
+  expect(entries()).toMatchObject([{ status: 413 }]);
+  expect(log).not.toHaveBeenCalledWith('warn', 'request refused', expect.anything());
+});

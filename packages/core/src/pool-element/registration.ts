@@ -20,6 +20,9 @@ import type { ElementContext } from './element-context.ts';
 import { rsplibReregistrationIntervalMs } from './pool-element-options.ts';
 import { CauseCode } from '@rserpool/wire';
 
+/** A report costs a registration, so the number of sessions must change by more than this share. */
+const sessionNewsShare = 0.05;
+
 /**
  * Registration and re-registration (RFC 5352 section 3.1). The element registers with every new home registrar,
  * whenever T4-reregistration expires, and soon after its policy has changed. While a request has no answer, it is
@@ -32,8 +35,9 @@ export class Registration {
   readonly #context: ElementContext;
   #policy: Policy;
   #description: ElementDescription | undefined;
-  /** Is added to the description. */
+  /** Is added to the description, from the first session on. */
   #sessionCount: number | undefined;
+  #sentSessionCount = 0;
   /** Where users connect to, perhaps with wildcards. */
   #listenTransport: Transport;
   #userTransport: Transport;
@@ -184,11 +188,18 @@ export class Registration {
     if (this.#phase === 'retrying' && this.#mustWithdraw()) this.#send();
   }
 
-  /** Registers at once only if nothing else is due and that is harmless. Otherwise the number goes with the next registration. */
+  /**
+   * Call it regularly. It registers only if the number has changed enough, nothing else is due, and no selection can change by that.
+   * Otherwise the number goes with the next registration.
+   */
   reportSessions(count: number): void {
-    this.#sessionCount = count;
+    const { host, settings } = this.#context;
+    if (count > 0 || this.#sessionCount !== undefined) this.#sessionCount = count;
+    const isNews = Math.abs(count - this.#sentSessionCount) > sessionNewsShare * this.#sentSessionCount;
     const isIdle = this.#phase === 'resting' && this.#registered && this.#updateTimer === undefined;
-    if (isIdle && !this.#isRsplib() && !reactsToReregistration(this.#policy)) this.#send('report');
+    const maySend = host.nowMs() >= this.#lastSentMs + settings.minimumReregistrationIntervalMs;
+    const isHarmless = !this.#isRsplib() && !reactsToReregistration(this.#policy);
+    if (isNews && isIdle && maySend && isHarmless) this.#send('report');
   }
 
   /** The home registrar skips descriptions, as RSPLIB and release 0.1 do. */
@@ -220,7 +231,7 @@ export class Registration {
     this.#phase = 'resting';
     this.#registered = true;
     this.#grantedTransport = this.#userTransport;
-    this.#grantedAtMs = host.nowMs();
+    if (this.#lastRequest !== 'report') this.#grantedAtMs = host.nowMs(); // T4 keeps its cycle
     this.#isDisputed = false;
     this.#isRejectionReported = false;
     this.#retryAtMs = -Infinity;
@@ -251,6 +262,7 @@ export class Registration {
     this.#policyChanged = false;
     this.#requestedElementId = elementId;
     this.#lastSentMs = host.nowMs();
+    this.#sentSessionCount = this.#sessionCount ?? 0;
     this.#userTransport = this.#reachableUserTransport();
     this.#awaitResponse();
     const element: PoolElementParameter = {

@@ -70,6 +70,11 @@ describe('another association wants to change an element', () => {
     world.clock.runFor(1_000);
     expect(causesOf(thief.received)).toEqual([CauseCode.nonUniquePoolElementId, CauseCode.securityRejection]);
     expect(owner.state.home?.addresses).toEqual(['r1']);
+    world.clock.runFor(1_000);
+    expect(Object.fromEntries(two.engine.statistics.rejections)).toEqual({
+      [CauseCode.nonUniquePoolElementId]: 1,
+      [CauseCode.securityRejection]: 1,
+    });
     world.kill(one);
     world.mustBecomeTrue('moved', 1_000, () => viewOf(two.engine).join() === 'real pool/17@2');
   });

@@ -1,10 +1,10 @@
+import { clearInterval, onAbort, setInterval } from '@rserpool/transport';
 import type { ElementDescription } from '@rserpool/wire';
 import type { MetricRegistry } from '../http/metric-registry.ts';
 import type { ElementService } from './element-service.ts';
 import type { PolicyUpdates } from './policy-updates.ts';
 import type { PoolElement } from './pool-element.ts';
 import type { Registration } from './registration.ts';
-import { reportSessionCount } from './session-count-reports.ts';
 import type { SessionMetrics } from './session-metrics.ts';
 
 /**
@@ -53,6 +53,7 @@ export function reportsTo(
   };
 }
 
+const sessionReportIntervalMs = 2_000;
 const ignore = (): void => undefined;
 
 /** The message API itself, in which each connection is one session. */
@@ -66,6 +67,11 @@ export const plainSessions: ProtocolLayer = {
     metrics.addMessageMetricsTo(registry, () =>
       [...sessions].flatMap(({ commitBacklog }) => commitBacklog ?? []),
     ),
-  onJoined: ({ sessions, signal }, reports) =>
-    reportSessionCount(sessions, (count) => reports.sessionsForOperators(count), signal),
+  onJoined({ sessions, signal }, reports) {
+    const timer = setInterval(
+      () => reports.sessionsForOperators(sessions.size),
+      sessionReportIntervalMs,
+    ).unref();
+    onAbort(signal, () => clearInterval(timer));
+  },
 };

@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process';
+import { EventEmitter, on, once } from 'node:events';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
 import { idText } from '@rserpool/wire';
@@ -207,4 +208,51 @@ test('a call that is left unfinished twice counts once, and so does its recovery
     'calls_unfinished_total method="pay"': 1,
     'calls_recovered_total method="pay"': 1,
   });
+});
+
+test.each([
+  ['the AbortError of on()', 0, (signal: AbortSignal) => on(new EventEmitter(), 'never', { signal }).next()],
+  ['throwIfAborted', 0, (signal: AbortSignal) => once(signal, 'abort').then(() => signal.throwIfAborted())],
+  ['a bug', 1, (signal: AbortSignal) => once(signal, 'abort').then(() => Promise.reject(new Error('a bug')))],
+])(
+  'a subscription that ends with %s after its reader has left counts %i errors',
+  async (_, errorCount, wait) => {
+    const isWaiting = deferred();
+    const { pool, server } = await measuredPool({
+      async *events(_input: unknown, { signal }: Call) {
+        yield 1;
+        isWaiting.resolve();
+        await wait(signal);
+      },
+    });
+    const events = pool.events()[Symbol.asyncIterator]();
+    await events.next();
+    await isWaiting.promise;
+    await events.return?.();
+    await until(async () =>
+      expect(await valuesOf(server)).toMatchObject({ 'call_duration_seconds_count method="events"': 1 }),
+    );
+    expect(await valuesOf(server)).toMatchObject({
+      'call_outcomes_total method="events",outcome="cancelled"': 1,
+      'call_errors_total method="events",code="failed"': errorCount,
+    });
+  },
+);
+
+test('a server counts the states that it refuses, by reason', async () => {
+  class Cart {
+    apples = 0;
+    add(): number {
+      return ++this.apples;
+    }
+  }
+  const { pool, addServer, removeOldest } = await servedPool(Cart, { methods: ['add'] });
+  const session = pool.session();
+  await session.add();
+  const wrong = await addServer({ probes, key: 'cd'.repeat(32) });
+  await removeOldest();
+  await expect(session.add()).rejects.toMatchObject({ code: 'state-refused' });
+  const values = await valuesOf(wrong);
+  expect(values['refused_states_total reason="unknown-key"']).toBeGreaterThan(0);
+  expect(values).toMatchObject({ 'refused_states_total reason="forged"': 0, sessions_resumed_total: 0 });
 });
