@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Registrar, serve } from 'rserpool';
+import { PoolElement, Registrar, serve } from 'rserpool';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ExitCode } from '../src/exit-code.ts';
 import { dispatcherMetrics } from '../src/sara/dispatcher-http.ts';
@@ -189,13 +189,23 @@ describe('a registrar, two elements and their users', () => {
       { hello: () => 'hello' },
       { registrars: [own.asapAddress], probes: any },
     );
-    const ofServer = listOf(await (await fetch(`http://${server.probesAddress ?? ''}/metrics`)).text());
-    await server.deregister();
+    const ofMessages = await PoolElement.register({
+      pool: 'Plain',
+      registrars: [own.asapAddress],
+      probes: any,
+      serve: () => undefined,
+    });
+    const ofServer = new Set<string>();
+    for (const each of [server, ofMessages]) {
+      const metrics = await (await fetch(`http://${each.probesAddress ?? ''}/metrics`)).text();
+      for (const line of listOf(metrics)) ofServer.add(line);
+      await each.deregister();
+    }
     await own.stop();
     const path = '../../../docs/reference/metrics.md';
     const page = readFileSync(new URL(path, import.meta.url), 'utf8')
       .replace(/(- `rserpool_registrar_.*\n)+/, `${ofRegistrar.join('\n')}\n`)
-      .replace(/(- `rserpool_server_\w+`:.*\n)+/, `${ofServer.join('\n')}\n`)
+      .replace(/(- `rserpool_server_\w+`:.*\n)+/, `${[...ofServer].join('\n')}\n`)
       .replace(/(- `rserpool_sara_.*\n)+/, `${ofDispatcher.join('\n')}\n`);
     await expect(page).toMatchFileSnapshot(path);
   });

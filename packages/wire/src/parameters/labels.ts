@@ -28,7 +28,7 @@ export interface ElementDescription {
   readonly unfit?: 'sick' | 'expired' | 'leaving';
   /** Why it is drained or unfit, in at most 200 bytes. */
   readonly reason?: string;
-  /** About how many sessions of `serve` it holds. */
+  /** About how many sessions it holds. */
   readonly sessions?: number;
   /** About how many of its recent calls have failed, timed out or been refused. */
   readonly errorPercent?: number;
