@@ -1,12 +1,14 @@
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { drawSvg } from '@rserpool/simulator';
+import { variantRows } from '../packages/sara/test/sa2c-variants.ts';
 import { callsPerServer, meanResult } from '../packages/sara/test/simulated-cluster.ts';
 import type { ClusterOptions } from '../packages/sara/test/simulated-cluster.ts';
 import { readOptions } from './command-line.ts';
 
 const image = 'docs/images/sara-overload.svg';
 const help = `Draws ${image}: what SARA's admission control and selection do to calls, in a simulated cluster.
+It also prints the figures, and those of SA2C's variants in docs/reference/sara.md.
 
   npm run sara-overload -- --runs 10
 `;
@@ -52,6 +54,9 @@ for (const [admission, , options] of admissions) {
     `${good.toFixed(2)} (${(100 * interrupted).toFixed(0)} %) of 3, unequal calls`,
   );
 }
+
+for (const [variant, good, interrupted] of variantRows(runs))
+  console.log(variant.replaceAll('`', '').padEnd(56), `${good} good, ${interrupted} interrupted`);
 
 const svg = await drawSvg({
   background: 'white',

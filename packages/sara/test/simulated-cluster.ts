@@ -5,6 +5,7 @@ import { VirtualClock, VirtualHost } from '@rserpool/world';
 import type { RandomStream } from '@rserpool/world';
 import { AdmissionControl } from '../src/admission/admission-control.ts';
 import type { AdmissionOptions } from '../src/admission/admission-control.ts';
+import type { Sa2cParameters } from '../src/admission/sa2c.ts';
 import { Shell } from '../src/selection/shell.ts';
 
 export interface ClusterOptions extends AdmissionOptions {
@@ -14,7 +15,8 @@ export interface ClusterOptions extends AdmissionOptions {
   /** A policy of the pool, or the paper's. Default 'least-used-degradation'. */
   readonly selection?: PoolPolicy | 'shell';
   /** Time between two reports of the load. Default 1,000. */
-  readonly reportMs?: number;
+  readonly reportMs?: number | 'each-decision';
+  readonly sa2c?: Sa2cParameters;
   /** One call in twenty needs ten times as much as the others. Default: all need the same. */
   readonly isUnequal?: boolean;
 }
@@ -77,7 +79,7 @@ export function simulateCluster(options: ClusterOptions): ClusterResult {
   const { offered, seed, selection = 'least-used-degradation', reportMs = 1_000 } = options;
   const clock = new VirtualClock(seed);
   const host = new VirtualHost(clock, 'dispatcher');
-  const admission = new AdmissionControl(host, options);
+  const admission = new AdmissionControl(host, options, options.sa2c);
   const shell = new Shell();
   const servers = Array.from({ length: serverCount }, (_, slot) => new SimulatedServer(slot));
   const pool = selection === 'shell' ? undefined : orderOf(selection, host, servers);
@@ -101,11 +103,15 @@ export function simulateCluster(options: ClusterOptions): ClusterResult {
       server.talking.add({ need: need(), endMs, patienceMs: people.nextExponential(patienceMs), badMs: 0 });
     });
   };
+  let unreportedSteps = 0;
   const step = (): void => {
+    unreportedSteps++;
+    // Dropped packets cost a server nothing, and are missing from every call.
+    const forwardedShare = 1 - (admission.sa2c?.dropped ?? 0);
     for (const server of servers) {
       const { demand } = server;
-      server.used += Math.min(1, demand);
-      const isBad = goodShare * demand > 1;
+      server.used += Math.min(1, forwardedShare * demand);
+      const isBad = forwardedShare < goodShare || goodShare * demand > 1;
       for (const call of server.talking) {
         if (isBad) call.badMs += stepMs;
         const isInterrupted = call.badMs >= call.patienceMs;
@@ -119,27 +125,35 @@ export function simulateCluster(options: ClusterOptions): ClusterResult {
     }
     clock.setTimer(stepMs, step);
   };
-  const report = (): void => {
+  /** Servers report their mean load over this many steps. */
+  const report = (steps: number): void => {
+    unreportedSteps = 0;
     for (const server of servers) {
-      server.load = server.used / (reportMs / stepMs);
+      server.load = server.used / steps;
       server.used = 0;
       if (selection !== 'shell') server.policy = policyOf(selection, server.load);
       server.degradationCounter = 0;
       pool?.update(server);
     }
-    clock.setTimer(reportMs, report);
+  };
+  const reportEvery = (intervalMs: number): void => {
+    report(intervalMs / stepMs);
+    clock.setTimer(intervalMs, () => reportEvery(intervalMs));
   };
   /** As the dispatcher does it. */
   const observe = (): void => {
+    if (reportMs === 'each-decision' && unreportedSteps > 0) report(unreportedSteps);
     admission.observe(
       servers.map(({ elementId, talking, load }) => ({ elementId, talking: talking.size, load })),
     );
     shell.observe(new Map(servers.map(({ elementId, load }) => [elementId, load])));
-    clock.setTimer(1_000, observe);
+    clock.setTimer(admission.sa2c?.intervalMs ?? 1_000, observe);
   };
   const capacityPerMs = (serverCount * callsPerServer) / talkMs;
   callInBursts(clock, people, offered * capacityPerMs, arrive);
-  for (const begin of [step, report, observe]) begin();
+  step();
+  if (reportMs !== 'each-decision') reportEvery(reportMs);
+  observe();
   clock.runTo(endMs);
   return {
     good: counts.good / (capacityPerMs * (endMs - warmUpMs)),

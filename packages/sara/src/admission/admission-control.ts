@@ -2,7 +2,7 @@ import type { Host } from '@rserpool/core';
 import { Forecast } from '../selection/forecast.ts';
 import { LearnedLoad, fullLooksLimit } from './learned-load.ts';
 import { Sa2c, defaultThresholds } from './sa2c.ts';
-import type { Thresholds } from './sa2c.ts';
+import type { Sa2cParameters, Thresholds } from './sa2c.ts';
 
 /** What a server does at the moment. */
 export interface ServerUse {
@@ -43,14 +43,16 @@ const ownLoadLimit = 0.85;
 
 /** Decides whether a new call may begin, and at which server. */
 export class AdmissionControl {
+  /** Undefined unless the admission is one of the paper's. */
+  readonly sa2c: Sa2c | undefined;
   readonly #host: Pick<Host, 'randomUint32'>;
   readonly #options: Required<AdmissionOptions>;
   readonly #learned = new Map<number, LearnedLoad>();
-  readonly #sa2c: Sa2c | undefined;
   /** How often in a row this dispatcher had too much to do. */
   #busyLooks = 0;
 
-  constructor(host: Pick<Host, 'randomUint32'>, options: AdmissionOptions) {
+  /** @param parameters for simulations: a dispatcher neither drops packets nor adapts its interval */
+  constructor(host: Pick<Host, 'randomUint32'>, options: AdmissionOptions, parameters: Sa2cParameters = {}) {
     this.#host = host;
     this.#options = {
       callsPerServer: Infinity,
@@ -59,13 +61,13 @@ export class AdmissionControl {
       thresholds: defaultThresholds,
       ...options,
     };
-    this.#sa2c = sa2cOf(this.#options);
+    this.sa2c = sa2cOf(this.#options, parameters);
   }
 
   /** Call this each second, with all servers of the pool. @param own load of the dispatcher, from 0 to 1 */
   observe(servers: readonly ServerUse[], own = 0): void {
     this.#busyLooks = own > ownLoadLimit ? this.#busyLooks + 1 : 0;
-    this.#sa2c?.observe(
+    this.sa2c?.observe(
       servers.map(({ load = 0 }) => load),
       own,
     );
@@ -89,7 +91,7 @@ export class AdmissionControl {
     callsOf: (elementId: number) => number,
   ): Server | RefusalReason {
     if (servers.length === 0) return 'no-server';
-    const isDrawn = this.#sa2c !== undefined && this.#host.randomUint32() < this.#sa2c.refused * 2 ** 32;
+    const isDrawn = this.sa2c !== undefined && this.#host.randomUint32() < this.sa2c.refused * 2 ** 32;
     if (isDrawn || this.#busyLooks >= fullLooksLimit) return 'overload';
     return servers.find(({ elementId }) => this.hasRoom(elementId, callsOf(elementId))) ?? 'servers-full';
   }
@@ -101,14 +103,17 @@ export class AdmissionControl {
   }
 }
 
-function sa2cOf({ admission, thresholds }: Required<AdmissionOptions>): Sa2c | undefined {
+function sa2cOf(
+  { admission, thresholds }: Required<AdmissionOptions>,
+  parameters: Sa2cParameters,
+): Sa2c | undefined {
   switch (admission) {
     case 'sa2c':
-      return new Sa2c('corrected', thresholds);
+      return new Sa2c('corrected', { ...parameters, thresholds });
     case 'sa2c-as-printed':
-      return new Sa2c('printed', thresholds);
+      return new Sa2c('printed', { ...parameters, thresholds });
     case 'sa2c-forecast':
-      return new Sa2c('corrected', thresholds, new Forecast());
+      return new Sa2c('corrected', { ...parameters, thresholds, forecast: new Forecast() });
     case 'load':
     case 'calls':
       return undefined;
