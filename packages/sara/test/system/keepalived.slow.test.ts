@@ -1,12 +1,13 @@
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { whyNoNetworks } from '@rserpool/testkit/lan';
 import type { Machine } from '@rserpool/testkit/lan';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { address, hasAddress, Site, stateOf } from './site.ts';
+import { address, hasAddress, Site, stateOf, words } from './site.ts';
 
 const page = readFileSync(new URL('../../../../docs/reference/sara.md', import.meta.url), 'utf8');
 const [, printed = ''] = /## With keepalived.*?```text\n(.*?)```/s.exec(page) ?? [];
@@ -39,48 +40,96 @@ async function settled({ machines }: Site): Promise<0 | 1> {
   return hasAddress(machines[0]) ? 0 : 1;
 }
 
-describe.skipIf(lacks(whyNoNetworks(), missingProgram('keepalived'), missingProgram('curl')))(
-  'keepalived',
-  () => {
-    test.each([
-      ['as the manual prints it', printed],
-      ['without a weight, and with its default timing', withDefaults],
-    ])('%s: a call survives a takeover, a failback and restarts', async (_name, configuration) => {
+/** Longer than keepalived's `garp_master_delay`, after which a new master repeats its announcement once. */
+const announcingMs = 7_000;
+
+/** Drops the VRRP packets from and to a machine. It can send them again once the set `healed` has the protocol. */
+const cutRules = `table ip cut {
+  set healed { type inet_proto; flags dynamic; }
+  chain input { type filter hook input priority 0; ip protocol vrrp drop; }
+  chain output { type filter hook output priority 0; ip protocol vrrp ip protocol != @healed drop; }
+}`;
+
+/** Whether the client sends the virtual IP's packets to this machine. */
+function isNeighbour({ client }: Site, machine: Machine): boolean {
+  const hardwareAddress = machine.exec('cat', '/sys/class/net/eth0/address').trim();
+  return client.ip('neighbour', 'show', address).includes(hardwareAddress);
+}
+
+describe.skipIf(lacks(whyNoNetworks(), missingProgram('keepalived', 'curl', 'nft')))('keepalived', () => {
+  test.each([
+    ['as the manual prints it', printed],
+    ['without a weight, and with its default timing', withDefaults],
+  ])('%s: a call survives a takeover, a failback and restarts', async (_name, configuration) => {
+    const site = await Site.start();
+    const start = (index: 0 | 1) => startKeepalived(site, site.machines[index], configuration);
+    await site.startSipServer();
+    // Without a weight, keepalived gives nobody the address that the first dispatcher needs at its start.
+    const stopFirst = configuration === printed ? start(0) : undefined;
+    if (stopFirst === undefined) site.machines[0].ip('address', 'add', `${address}/32`, 'dev', 'eth0');
+    const [first, second] = await site.startPair(options);
+    const dispatchers: [typeof first, typeof second] = [first, second];
+    const stops = { 0: stopFirst ?? start(0), 1: start(1) };
+    const goesOn = await site.converse('sip');
+
+    for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
+      const index = await settled(site);
+      dispatchers[index].kill(signal);
+      const { stderr } = await dispatchers[index].end();
+      expect(stderr).not.toContain('sessions are lost');
+      await goesOn();
+      dispatchers[index] = site.startPartner(index, options);
+    }
+
+    const restarted = await settled(site);
+    await stops[restarted]();
+    stops[restarted] = start(restarted);
+    await goesOn();
+
+    const stopped = await settled(site);
+    await stops[stopped]();
+    await goesOn();
+
+    const last = stopped === 0 ? 1 : 0;
+    await stops[last]();
+    await until(() => stateOf(site.machines[last]).obstacle !== undefined);
+    start(last); // the dispatcher that has just given up must get another turn
+    await goesOn();
+    expect(await settled(site)).toBe(last);
+  });
+
+  test.each([
+    // Without the refresh, only the second master's parting advertisement can make the first announce again.
+    ['arrives', printed.replace(/^ *garp_master_refresh .*\n/m, ''), 'add @healed { ip protocol } accept'],
+    ['is lost', printed, 'accept'],
+  ])(
+    'a call survives a cut, after which the second master steps down and its last packet %s',
+    async (_name, configuration, healing) => {
       const site = await Site.start();
-      const start = (index: 0 | 1) => startKeepalived(site, site.machines[index], configuration);
+      // As routers do, the neighbours keep their ARP entries for long, and do not probe them.
+      for (const machine of [site.client, site.server])
+        machine.ip(
+          ...words('ntable change name arp_cache dev eth0 base_reachable 3600000 delay_probe 3600000'),
+        );
       await site.startSipServer();
-      // Without a weight, keepalived gives nobody the address that the first dispatcher needs at its start.
-      const stopFirst = configuration === printed ? start(0) : undefined;
-      if (stopFirst === undefined) site.machines[0].ip('address', 'add', `${address}/32`, 'dev', 'eth0');
-      const [first, second] = await site.startPair(options);
-      const dispatchers: [typeof first, typeof second] = [first, second];
-      const stops = { 0: stopFirst ?? start(0), 1: start(1) };
+      startKeepalived(site, site.machines[0], configuration);
+      await site.startPair(options);
+      startKeepalived(site, site.machines[1], configuration);
       const goesOn = await site.converse('sip');
+      await sleep(announcingMs);
+      const index = await settled(site);
+      const [master, backup] = [site.machines[index], site.machines[index === 0 ? 1 : 0]];
 
-      for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
-        const index = await settled(site);
-        dispatchers[index].kill(signal);
-        const { stderr } = await dispatchers[index].end();
-        expect(stderr).not.toContain('sessions are lost');
-        await goesOn();
-        dispatchers[index] = site.startPartner(index, options);
-      }
+      backup.exec('nft', cutRules);
+      await until(() => hasAddress(backup) && isNeighbour(site, backup));
+      // The first master's advertisement is the first packet to get through.
+      backup.exec('nft', `insert rule ip cut input ip protocol vrrp ${healing}`);
+      await until(() => !hasAddress(backup));
+      backup.exec('nft', 'delete table ip cut');
 
-      const restarted = await settled(site);
-      await stops[restarted]();
-      stops[restarted] = start(restarted);
+      await until(() => isNeighbour(site, master));
       await goesOn();
-
-      const stopped = await settled(site);
-      await stops[stopped]();
-      await goesOn();
-
-      const last = stopped === 0 ? 1 : 0;
-      await stops[last]();
-      await until(() => stateOf(site.machines[last]).obstacle !== undefined);
-      start(last); // the dispatcher that has just given up must get another turn
-      await goesOn();
-      expect(await settled(site)).toBe(last);
-    });
-  },
-);
+      expect(await settled(site)).toBe(index);
+    },
+  );
+});
