@@ -1,5 +1,6 @@
 import type { Log } from '@rserpool/pool';
 import { BroadcastSocket } from '@rserpool/transport';
+import { mainNameOf } from '../forwarding/linux/interface-names.ts';
 import { ProblemLog } from '../problem-log.ts';
 import { addressText } from '../sessions/address.ts';
 import type { Address } from '../sessions/address.ts';
@@ -27,9 +28,10 @@ export async function openBeacon(
     if (beacon.equals(payload.subarray(0, beacon.length))) onHeard();
   });
   const problems = new ProblemLog(log, `hear the other dispatcher on ${interfaceName}`);
+  const mainName = mainNameOf(interfaceName);
   const bind = (): void => {
     try {
-      socket.bind(interfaceName, etherType);
+      socket.bind(mainName, etherType);
       problems.onSuccess();
     } catch (error) {
       problems.onFailure(error);

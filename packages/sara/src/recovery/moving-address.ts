@@ -2,6 +2,7 @@ import type { Log } from '@rserpool/pool';
 import { AddressAnnouncer } from '@rserpool/transport';
 import { outputOf } from '@rserpool/transport/child-process';
 import * as z from 'zod';
+import { mainNameOf } from '../forwarding/linux/interface-names.ts';
 import type { NftTable } from '../forwarding/linux/nft-table.ts';
 import { ProblemLog, messageOf } from '../problem-log.ts';
 import { AddressOwner } from './address-owner.ts';
@@ -73,7 +74,7 @@ export class MovingAddress {
         `${interfaceName} always has the address ${host}, so it cannot move to another machine`,
       );
     await outputOf('ip', ['link', 'set', 'dev', interfaceName, 'up']); // which it is, but not everybody may say so
-    return new MovingAddress(options, await AddressAnnouncer.open(interfaceName));
+    return new MovingAddress(options, await AddressAnnouncer.open(mainNameOf(interfaceName)));
   }
 
   get isHeld(): boolean {

@@ -5,6 +5,7 @@ import type { Address } from '../../sessions/address.ts';
 import type { Call, SipServer } from '../../sessions/call.ts';
 import { DirectDispatcher, announcedFlows } from '../../sessions/sip/direct-dispatcher.ts';
 import type { DataPlane, DataPlaneContext } from '../data-plane.ts';
+import { mainNameOf } from '../linux/interface-names.ts';
 import { NftTable } from '../linux/nft-table.ts';
 import { openSocket, openWhenFree } from '../relay/open-socket.ts';
 import { DirectLink } from './direct-link.ts';
@@ -36,7 +37,8 @@ export class DirectSipPlane implements DataPlane {
   readonly #unreported = new Map<string, number>();
 
   constructor(context: DataPlaneContext) {
-    const { address, interface: device = '' } = context.options;
+    const { address, interface: interfaceName = '' } = context.options;
+    const device = mainNameOf(interfaceName);
     this.#address = address;
     this.#onProbe = context.onProbe;
     // A server would take what comes from the shared address for its own.

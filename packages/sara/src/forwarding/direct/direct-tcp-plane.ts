@@ -9,6 +9,7 @@ import type { Address } from '../../sessions/address.ts';
 import type { Call, SipServer } from '../../sessions/call.ts';
 import { ConnectionDispatcher } from '../../sessions/connection-dispatcher.ts';
 import type { DataPlane, DataPlaneContext } from '../data-plane.ts';
+import { mainNameOf } from '../linux/interface-names.ts';
 import { NftTable } from '../linux/nft-table.ts';
 import { openWhenFree } from '../relay/open-socket.ts';
 import { refuseRtsp } from '../relay/rtsp-signalling.ts';
@@ -42,7 +43,8 @@ export class DirectTcpPlane implements DataPlane {
   #probed: Socket | undefined;
 
   constructor(context: DataPlaneContext) {
-    const { address, interface: device = '', protocol } = context.options;
+    const { address, interface: interfaceName = '', protocol } = context.options;
+    const device = mainNameOf(interfaceName);
     const host = context.hostWith({});
     this.#address = address;
     this.#context = context;
