@@ -7,8 +7,8 @@ export interface HelperOptions {
   readonly args?: readonly string[];
   /** Matches what the helper prints at the end of each answer. */
   readonly answerEnd: RegExp;
-  /** Gets what it prints on standard error. */
-  readonly onComplaint?: (text: string) => void;
+  /** Gets each line that it prints on standard error. */
+  readonly onComplaint?: (line: string) => void;
   /** Another helper that must outlive this one. This one inherits its input, which therefore stays open until this one has exited. */
   readonly outlivedBy?: Helper | undefined;
 }
@@ -29,19 +29,28 @@ export class Helper {
     this.#child = child;
     let printed = '';
     let complaint = '';
+    /** A line can come in pieces: nft writes 'Error: ' and the cause separately. */
+    let unfinishedLine = '';
+    const complain = (lines: readonly string[]): void => {
+      const texts = lines.map((line) => line.trim()).filter((line) => line !== '');
+      if (texts.length > 0) complaint = texts.join('\n');
+      for (const text of texts) onComplaint?.(text);
+    };
     child.stdout.on('data', (text) => {
       const answers = (printed + String(text)).split(answerEnd);
       printed = answers.pop() ?? '';
       for (const answer of answers) this.#waiting.shift()?.(answer);
     });
     child.stderr.on('data', (text) => {
-      complaint = String(text).trim();
-      onComplaint?.(complaint);
+      const lines = (unfinishedLine + String(text)).split('\n');
+      unfinishedLine = lines.pop() ?? '';
+      complain(lines);
     });
     this.ended = new Promise((resolve) => {
       // Its last words may be read in the same turn as its exit.
       child.once('exit', (exitCode, signal) =>
         setImmediate(() => {
+          complain([unfinishedLine]);
           this.#hasEnded = true;
           for (const pipe of [child.stdin, child.stdout, child.stderr]) pipe.destroy();
           for (const answer of this.#waiting.splice(0)) answer(undefined);

@@ -109,28 +109,27 @@ export class NftTable extends EventEmitter<{ change: [] }> {
   }
 
   async #create(): Promise<Helper> {
-    let onComplaint: (text: string) => void;
-    const complaint = new Promise<string>((resolve) => (onComplaint = resolve));
+    const { create } = this.#options;
+    const complaints: string[] = [];
+    let onComplaint = (line: string): void => {
+      complaints.push(line);
+      nft.close(); // it prints the rest, and exits
+    };
     // Without a home, nft neither loads nor saves a history of its commands.
     const nft = await Helper.start('export HOME=/dev/null; exec nft -i', {
       answerEnd,
-      onComplaint: (text) => onComplaint(text),
+      onComplaint: (line) => onComplaint(line),
     });
-    const outcome = nft
-      .ask(`${this.#options.create}\n${question}`)
-      .then((answer) => (answer === undefined ? nft.ended : nextTurn(undefined))); // it complains before it answers
-    const reason = await Promise.race([outcome, complaint]);
-    if (reason === undefined) {
-      onComplaint = (text) => {
-        if (this.#nft === nft) this.recreate(text);
-      };
-      return nft;
+    const answer = await nft.ask(`${create}\n${question}`);
+    await nextTurn(); // it complains before it answers
+    if (answer === undefined || complaints.length > 0) {
+      const ending = await nft.ended;
+      throw creationError(create, complaints.length > 0 ? complaints : [ending]);
     }
-    nft.close();
-    const [firstLine = ''] = reason.split('\n', 1);
-    throw new Error(
-      `the kernel cannot relay packets, for which it needs nftables, and root or CAP_NET_ADMIN: ${firstLine}`,
-    );
+    onComplaint = (line) => {
+      if (this.#nft === nft) this.recreate(line);
+    };
+    return nft;
   }
 
   #onEnded(reason: string): void {
@@ -148,4 +147,15 @@ export class NftTable extends EventEmitter<{ change: [] }> {
     };
     setTimeout(restart, restartMs).unref();
   }
+}
+
+/** @param complaints lines of `nft`, which prints a cause and then the command that has failed */
+function creationError(commands: string, [cause = '', command = '']: readonly string[]): Error {
+  const isRejected =
+    command !== '' && commands.includes(command) && !/not permitted|permission denied/i.test(cause);
+  return new Error(
+    isRejected
+      ? `the kernel cannot relay packets, because nftables rejects '${command}': ${cause}`
+      : `the kernel cannot relay packets, for which it needs nftables, and root or CAP_NET_ADMIN: ${cause}`,
+  );
 }
