@@ -142,6 +142,7 @@ function elementsOf(call: Call, shared: Address): readonly MapElement[] {
     const hosts = [...new Set([call.client.host, from?.host ?? ''])].filter((host) => isIPv4(host));
     return hosts.flatMap((host) => [
       { map: 'announced', key: `${host} . ${port}`, server },
+      { map: 'expected', key: `${host} . ${port}` },
       ...(from === undefined ? [] : [{ map: 'flows', key: `${host} . ${from.port} . ${port}`, server }]),
     ]);
   });
@@ -151,9 +152,11 @@ function tableCommands({ port }: Address, device: string): string {
   return `
 add map ${table} flows { type ipv4_addr . inet_service . inet_service : ipv4_addr; }
 add map ${table} announced { type ipv4_addr . inet_service : ipv4_addr; }
+# The keys of announced. Linux 6.1 cannot test whether a map has a key.
+add set ${table} expected { type ipv4_addr . inet_service; }
 add rule ${table} arrivals udp dport ${port} accept
 add rule ${table} arrivals ip frag-off & 0x3fff != 0 accept
-add rule ${table} arrivals ip saddr . udp dport @announced update @heard { ip saddr . udp dport }
+add rule ${table} arrivals ip saddr . udp dport @expected update @heard { ip saddr . udp dport }
 add rule ${table} arrivals meta l4proto udp fwd ip to ip saddr . udp sport . udp dport map @flows device "${device}"
 add rule ${table} arrivals meta l4proto udp fwd ip to ip saddr . udp dport map @announced device "${device}"
 # Media may come a moment before its report, and an ICMP error would make some phones give up.

@@ -187,8 +187,16 @@ export function flowCommands({ port, from, to }: Flow, version: number): FlowCom
   const source = `${from.host} . ${from.port} . ${port}`;
   const sendingPort = port ^ 2; // from a port for the client to that for the server, and back
   return {
-    add: `add element ${table} ports { ${sendingPort} : ${to.port} }; add element ${table} flows { ${source} : ${to.host} }`,
-    remove: `delete element ${table} flows { ${source} }; delete element ${table} ports { ${sendingPort} }`,
+    add: [
+      `add element ${table} ports { ${sendingPort} : ${to.port} }`,
+      `add element ${table} flows { ${source} : ${to.host} }`,
+      `add element ${table} sources { ${source} }`,
+    ].join('; '),
+    remove: [
+      `delete element ${table} sources { ${source} }`,
+      `delete element ${table} flows { ${source} }`,
+      `delete element ${table} ports { ${sendingPort} }`,
+    ].join('; '),
   };
 }
 
@@ -203,6 +211,8 @@ function tableCommands(address: string, inner: string): string {
   return `
 add table ${table} { flags owner; }
 add map ${table} flows { type ${type} . inet_service . inet_service : ${type}; }
+# The keys of flows. Linux 6.1 cannot test whether a map has a key.
+add set ${table} sources { type ${type} . inet_service . inet_service; }
 add map ${table} ports { type inet_service : inet_service; }
 add set ${table} sampled { type inet_service; flags dynamic, timeout; timeout ${sampleSeconds}s; }
 add set ${table} counted { type inet_service; counter; }
@@ -218,5 +228,5 @@ add rule ${table} forward udp dport & 2 == 2 ${header} saddr set ${address}
 add rule ${table} forward udp sport set udp dport ^ 2 udp dport set udp sport map @ports goto routes
 add chain ${table} known
 # What switches flood has another receiver, who would get it twice. In packets without a checksum, nftables would write a wrong one.
-add rule ${table} known meta pkttype host ${whole} udp checksum != 0 ${source} @flows goto forward`;
+add rule ${table} known meta pkttype host ${whole} udp checksum != 0 ${source} @sources goto forward`;
 }
