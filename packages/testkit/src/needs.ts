@@ -21,18 +21,13 @@ export function lacks(...reasons: readonly (string | undefined)[]): boolean {
 }
 
 /**
- * Like {@link lacks}, for a property of the running kernel. No installation can change that, so TEST_SKIPS=fail allows this skip.
- * @param reason undefined if the kernel suits the tests
+ * Whether tests of raw SCTP must be skipped, because the kernel's own SCTP would abort their associations; prints the reason.
+ * No installation can change that, so TEST_SKIPS=fail allows this skip.
  */
-export function kernelPrevents(reason: string | undefined): boolean {
-  if (reason !== undefined) console.warn(`skipped: ${reason}`);
-  return reason !== undefined;
-}
-
-/** Whether tests of raw SCTP must be skipped, because the kernel's own SCTP would abort their associations; prints the reason. */
 export function kernelAnswersSctp(): boolean {
   const hasSctp = existsSync('/proc/net/sctp');
-  return kernelPrevents(hasSctp ? "the kernel's own SCTP would answer the packets" : undefined);
+  if (hasSctp) console.warn("skipped: the kernel's own SCTP would answer the packets");
+  return hasSctp;
 }
 
 /** A reason for `lacks` if one of the programs is not on the PATH. */

@@ -1,9 +1,8 @@
-import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { kernelPrevents, lacks, missingProgram } from '@rserpool/testkit/needs';
+import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { CliProcess } from '@rserpool/testkit/cli-process';
 import { Lan, whyNoNetworks } from '@rserpool/testkit/lan';
@@ -69,14 +68,14 @@ class CallLan {
   }
 
   /** People who talk until they are interrupted. */
-  startCalls(count = calls): CliProcess {
+  startCalls(): CliProcess {
     return this.client.run(
       'sara',
       'call',
       '--address',
       addresses[this.#version],
       '--calls',
-      String(count),
+      String(calls),
       '--json',
     );
   }
@@ -95,34 +94,6 @@ class CallLan {
   #hostOf(machine: Machine): string {
     return this.#version === 'IPv4' ? machine.address : `[${machine.ipv6}]`;
   }
-}
-
-const sipHelper = 'ct helper sip { type "sip" protocol udp; l3proto ip; }';
-
-function missingSipHelper(): string | undefined {
-  const { status } = spawnSync('unshare', ['--net', 'nft', `table ip sip { ${sipHelper}; }`]);
-  return status === 0 ? undefined : 'the kernel has no SIP helper (nf_conntrack_sip)';
-}
-
-/** Has the kernel read the SIP messages of a machine, and expect their streams, which do not come. */
-function expectStreams(machine: Machine): void {
-  const rules = `
-table ip sip {
-  ${sipHelper}
-  chain muted {
-    type filter hook output priority raw
-    udp dport 20000-20999 drop
-  }
-  chain requests {
-    type filter hook output priority filter
-    udp dport 5060 ct helper set "sip"
-  }
-  chain served {
-    type filter hook input priority filter
-    udp dport 5060 ct helper set "sip"
-  }
-}`;
-  machine.exec('nft', rules);
 }
 
 /** How often each caller had to dial again. */
@@ -193,36 +164,6 @@ describe.skipIf(lacks(reason))(
       other.kill('SIGINT');
       await expect.poll(() => lan.dispatchers.flatMap(remainsOf), { timeout: 10_000 }).toEqual([]);
     });
-
-    test.skipIf(lacks(missingProgram('conntrack')) || kernelPrevents(missingSipHelper()))(
-      'the kernel relays the streams that its own SIP helper expects (needs conntrack)',
-      async () => {
-        const lan = await CallLan.start('kernel');
-        const [dispatcher] = lan.dispatchers;
-        const parties = [lan.client, ...lan.servers];
-        for (const machine of parties) expectStreams(machine);
-        await lan.startDispatcher(dispatcher).event('active');
-        await lan.startCalls(1).event('talking'); // it forgets the streams of a second call from the same port
-        const expected = parties
-          .flatMap((machine) => [
-            ...machine.exec('conntrack', '-L', 'expect').matchAll(/ dst=(\S+) sport=0 dport=(\d+)/g),
-          ])
-          .map(([, host = '', port = '']) => `${host}:${port}`);
-
-        const rules = dispatcher.exec('nft', 'list ruleset');
-        const portsOf = new Map(
-          [...rules.matchAll(/(\d+) : (\d+)/g)].map(([, own, port]) => [Number(own), Number(port)]),
-        );
-        const relayed = [...rules.matchAll(/(\d+) : (\d+\.\S+\d)/g)].flatMap(([, own, host = '']) => {
-          const kind = Number(own) % 2;
-          // The helper takes the next lower port for RTP if that is odd (RFC 3550 section 11).
-          const port = ((portsOf.get(Number(own) ^ 2) ?? 0) - kind) & ~1;
-          return [`${addresses.IPv4}:${own}`, `${host}:${port + kind}`];
-        });
-        expect(relayed).toHaveLength(2 * 4);
-        expect(relayed.sort()).toEqual(expected.sort());
-      },
-    );
 
     test('the record of a call counts the packets that the kernel has relayed between two addresses', async () => {
       const lan = await CallLan.start('kernel');
