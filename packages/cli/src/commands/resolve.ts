@@ -12,7 +12,7 @@ export const resolveCommand = defineCommand({
   summary: 'print the address of a server of a pool, as its policy chooses it',
   arguments: [{ name: '<pool>', description: 'pool to look up' }],
   settings: {
-    all: flag('print further servers too, in the order in which to try them'),
+    all: flag('print all servers, in the order in which to try them; warns if the registrar cuts the list'),
     timeout: withDefault(duration('<ms>', 'how long to wait for a registrar', { minMs: 1 }), 5_000),
     json: flag('print one JSON object for each server, with its protocol'),
     ...clientSettings,
@@ -26,7 +26,8 @@ export const resolveCommand = defineCommand({
   notes: ['Servers join a pool with rserpool serve, rserpool register or the library.'],
   async run({ output, log, interruption }, values, [pool = '']) {
     const policies = await loadPolicies(values);
-    const user = new PoolUser({ log, policies, ...clientOptions(values, 'connects') });
+    const items = values.all ? Infinity : undefined;
+    const user = new PoolUser({ log, policies, items, ...clientOptions(values, 'connects') });
     try {
       const found = await user.resolve(pool, { timeoutMs: values.timeout, signal: interruption.signal });
       for (const { elementId, userTransport } of values.all ? found : found.slice(0, 1)) {
