@@ -28,13 +28,14 @@ export async function startDnsServer(zone: Zone, options: DnsServerOptions): Pro
   const takesLargeUdp = withinNetworks(['127.0.0.0/8', '::1', ...largeUdpTo]);
   const outward = zone.forOtherMachines((pool) => reportWithheld(log, pool));
   const quietUntilMs = { udp: 0, tcp: 0 };
-  const respond = (query: Buffer, carrier: DnsCarrier, client?: string): Buffer | undefined => {
+  let connectionCount = 0;
+  const respond = (query: Buffer, carrier: DnsCarrier, flow: string, client?: string): Buffer | undefined => {
     const visible = isOnThisMachine(client) ? zone : outward;
-    const response = dnsResponse(visible, query, carrier);
+    const response = dnsResponse(visible, query, carrier, flow);
     if (response === undefined) return undefined;
     metrics.responses.inc({ code: response.code });
     const { truncated } = response;
-    if (truncated !== undefined) visible.rotate(truncated.name);
+    if (truncated !== undefined) response.rotate?.();
     const protocol = carrier === 'tcp' ? 'tcp' : 'udp';
     if (truncated?.type === 'SRV' && performance.now() >= quietUntilMs[protocol]) {
       quietUntilMs[protocol] = performance.now() + truncationLogIntervalMs;
@@ -43,14 +44,19 @@ export async function startDnsServer(zone: Zone, options: DnsServerOptions): Pro
     return response.bytes;
   };
   const serveUdp = (query: Buffer, client: UdpClient): void => {
-    const response = respond(query, takesLargeUdp(client.host) ? 'large-udp' : 'udp', client.host);
+    const response = respond(
+      query,
+      takesLargeUdp(client.host) ? 'large-udp' : 'udp',
+      client.flow,
+      client.host,
+    );
     if (response !== undefined) client.answer(response);
   };
-  return listenTcpAndUdp(
-    options,
-    (socket) => serveTcp(socket, (query) => respond(query, 'tcp', socket.remoteAddress)),
-    serveUdp,
-  );
+  const serveConnection = (socket: Socket): void => {
+    const flow = `tcp ${++connectionCount}`;
+    serveTcp(socket, (query) => respond(query, 'tcp', flow, socket.remoteAddress));
+  };
+  return listenTcpAndUdp(options, serveConnection, serveUdp);
 }
 
 /** For port 0, the system picks a port that is free for TCP only. If it is taken for UDP, this asks for another. */

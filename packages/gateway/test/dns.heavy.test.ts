@@ -235,10 +235,21 @@ test.each([
   expect(seen.size).toBe(servers.length);
 });
 
-test('the records of a pool of 128 keep their order', () => {
-  const zone = zoneOf(Array.from({ length: 128 }, (_, index) => server(index + 1)));
-  zone.rotate('web.pool');
-  expect(ask(zone, 'web.pool', 'SRV').data[0]).toMatchObject({ port: 1 });
+test("other clients' truncated answers do not move those of a socket", async () => {
+  const { options } = await poolOf([]);
+  const servers = Array.from({ length: 150 }, (_, index) => server(index + 1));
+  const port = await portOf(startDnsServer(zoneOf(servers), options));
+  const [client, other] = [createSocket('udp4'), createSocket('udp4')];
+  onTestFinished(() => [client, other].forEach((socket) => socket.close()));
+  const firstFor = async (socket: typeof client, type: RecordType): Promise<Answer | undefined> => {
+    socket.send(dns.encode(query('web.pool', type)), port, '127.0.0.1');
+    const [bytes] = (await once(socket, 'message')) as [Buffer];
+    return dns.decode(bytes).answers?.[0];
+  };
+  for (const expected of [1, 2, 3]) {
+    expect(await firstFor(client, 'SRV')).toMatchObject({ data: { port: expected } });
+    for (const type of ['A', 'SRV', 'SRV'] as const) await firstFor(other, type);
+  }
 });
 
 test.each([

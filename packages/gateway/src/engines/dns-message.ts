@@ -2,6 +2,8 @@
 import dns, { type Answer, type Question } from 'dns-packet';
 
 export const headerBytes = 12;
+/** What every client takes over UDP (RFC 1035 section 4.2.1). */
+export const plainUdpBytes = 512;
 const maxMessageBytes = 65_535;
 /** A pointer has two set bits, and 14 for an offset (RFC 1035 section 4.1.4). */
 const pointerFlag = 0xc000;

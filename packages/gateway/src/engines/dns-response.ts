@@ -1,6 +1,6 @@
-import dns, { type DecodedPacket, type OptAnswer, type Packet, type Question } from 'dns-packet';
-import { encodeResponse, headerBytes } from './dns-message.ts';
-import type { Zone } from './zone.ts';
+import dns, { type DecodedPacket, type OptAnswer, type Question } from 'dns-packet';
+import { encodeResponse, headerBytes, plainUdpBytes } from './dns-message.ts';
+import type { Zone, ZoneAnswer } from './zone.ts';
 
 const responseCodes = {
   NOERROR: 0,
@@ -11,12 +11,10 @@ const responseCodes = {
   REFUSED: 5,
   BADVERS: 16,
 };
-type Content = Packet & { readonly code: keyof typeof responseCodes };
+type Content = Omit<ZoneAnswer, 'code'> & { readonly code: keyof typeof responseCodes };
 
 const responseFlag = 0x8000;
 const opcodeMask = 0x7800;
-/** What every client takes over UDP (RFC 1035 section 4.2.1). */
-const plainUdpBytes = 512;
 /** Largest responses. 1,232 bytes cross any IPv6 path in one piece; HAProxy's manual advises against more than 8,192. */
 const maxBytes = { udp: 1_232, 'large-udp': 8_192, tcp: 65_535 };
 
@@ -27,16 +25,27 @@ export interface DnsResponse {
   readonly bytes: Buffer;
   /** The question, if some records of its answer did not fit. */
   readonly truncated: Question | undefined;
+  /** Call this if the response is truncated. */
+  readonly rotate: ZoneAnswer['rotate'];
 }
 
-/** The response to a DNS message; undefined if it is no query, since answering responses makes loops. */
-export function dnsResponse(zone: Zone, message: Buffer, carrier: DnsCarrier): DnsResponse | undefined {
+/**
+ * The response to a DNS message; undefined if it is no query, since answering responses makes loops.
+ * @param flow names the client's socket
+ */
+export function dnsResponse(
+  zone: Zone,
+  message: Buffer,
+  carrier: DnsCarrier,
+  flow?: string,
+): DnsResponse | undefined {
   if (message.length < headerBytes) return undefined;
   const queryFlags = message.readUInt16BE(2);
   if ((queryFlags & responseFlag) !== 0) return undefined;
   const query = decodeQuery(message);
   const edns = query?.additionals?.find((record) => record.type === 'OPT');
-  const { code, answers = [], authorities = [], additionals = [] } = contentOf(zone, queryFlags, query, edns);
+  const content = contentOf(zone, queryFlags, query, edns, flow);
+  const { code, answers = [], authorities = [], additionals = [] } = content;
   const authority = code === 'NOERROR' || code === 'NXDOMAIN' ? dns.AUTHORITATIVE_ANSWER : 0;
   const response = {
     id: message.readUInt16BE(0),
@@ -49,14 +58,21 @@ export function dnsResponse(zone: Zone, message: Buffer, carrier: DnsCarrier): D
   };
   const offeredBytes = carrier === 'tcp' ? Infinity : Math.max(plainUdpBytes, edns?.udpPayloadSize ?? 0);
   const { bytes, isTruncated } = encodeResponse(response, Math.min(offeredBytes, maxBytes[carrier]));
-  return { code, bytes, truncated: isTruncated && answers.length > 0 ? response.questions[0] : undefined };
+  const truncated = isTruncated && answers.length > 0 ? response.questions[0] : undefined;
+  return { code, bytes, truncated, rotate: content.rotate };
 }
 
-function contentOf(zone: Zone, flags: number, query?: DecodedPacket, edns?: OptAnswer): Content {
+function contentOf(
+  zone: Zone,
+  flags: number,
+  query?: DecodedPacket,
+  edns?: OptAnswer,
+  flow?: string,
+): Content {
   const question = query?.questions?.[0];
   if ((flags & opcodeMask) !== 0) return { code: 'NOTIMP' };
   if (question === undefined) return { code: 'FORMERR' };
-  return edns !== undefined && edns.ednsVersion !== 0 ? { code: 'BADVERS' } : zone.answer(question);
+  return edns !== undefined && edns.ednsVersion !== 0 ? { code: 'BADVERS' } : zone.answer(question, flow);
 }
 
 /** @returns undefined unless it has one question, which we can repeat byte for byte */

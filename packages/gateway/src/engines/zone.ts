@@ -1,5 +1,7 @@
 import type { Answer, Question } from 'dns-packet';
 import { invalid } from '../gateway-error.ts';
+import { headerBytes, plainUdpBytes } from './dns-message.ts';
+import { Pace, Rotation, WeightedTurns } from './dns-order.ts';
 import { forOtherMachines, type ServerChoice } from './reachable-servers.ts';
 import { priorityOf, type Server } from './server.ts';
 
@@ -14,14 +16,29 @@ export interface ZoneAnswer {
   readonly answers?: Answer[];
   readonly authorities?: Answer[];
   readonly additionals?: Answer[];
+  /** Call this if not all answers were sent. A large pool's next answer then begins at a later server. */
+  readonly rotate?: () => void;
+}
+
+type AddressType = 'A' | 'AAAA';
+
+/** A pool, and the state of the turns in which its addresses come first. */
+interface PublishedPool {
+  readonly name: string;
+  readonly pool: ZonePool;
+  readonly paces: Readonly<Record<AddressType, Pace>>;
+  /** Choose the first address where the policy does not, in a pool with both types. */
+  readonly weightedTurns: Readonly<Record<AddressType, WeightedTurns>>;
 }
 
 /** HAProxy divides weights by 256, so small ones would all be equal. */
 const maxWeight = 0xffff;
 /** Leaves room for a server's label within the 253 characters of a name. */
 const maxNameLength = 200;
-/** The records of a pool up to this size fit into a large UDP answer, and keep their order. */
-const maxUnrotatedServers = 128;
+/** With a pointer as its owner. */
+const recordBytes = { A: 16, AAAA: 28 };
+/** glibc's `getaddrinfo` stores the name and the addresses of both types in this buffer. It asks again each time that it doubles it. */
+const glibcBuffer = { sizeBytes: 1_024, addressBytes: 40, spareBytes: 32 };
 
 /**
  * The DNS names of pools:
@@ -33,9 +50,8 @@ const maxUnrotatedServers = 128;
 export class Zone {
   readonly #origin: string;
   readonly #ttl: number;
-  readonly #pools = new Map<string, ZonePool>();
-  /** By the name of a pool: how often {@link rotate} was called for it. */
-  readonly #rotations = new Map<string, number>();
+  readonly #pools = new Map<string, PublishedPool>();
+  readonly #rotation = new Rotation();
 
   /** @param pools by their names within the zone @throws RSerPoolError invalid-argument */
   constructor(origin: string, ttlSeconds: number, pools: Iterable<readonly [string, ZonePool]>) {
@@ -47,13 +63,15 @@ export class Zone {
       const remedy = `give the pool another name in DNS, as in 'web=${label}'`;
       if (!isDomainName(name)) throw invalid(`'${name}' is no domain name; ${remedy}`);
       if (this.#pools.has(name)) throw invalid(`two pools would be '${name}'; ${remedy}`);
-      this.#pools.set(name, pool);
+      const paces = { A: new Pace(), AAAA: new Pace() };
+      const weightedTurns = { A: new WeightedTurns(), AAAA: new WeightedTurns() };
+      this.#pools.set(name, { name, pool, paces, weightedTurns });
     }
   }
 
   /** The same zone without loopback addresses. @param onWithheld gets the name of a pool whose answer lacks a server */
   forOtherMachines(onWithheld: (pool: string) => void): Zone {
-    const pools = [...this.#pools].map(([name, pool]): [string, ZonePool] => [
+    const pools = [...this.#pools.values()].map(({ name, pool }): [string, ZonePool] => [
       name.slice(0, -this.#origin.length - 1),
       {
         get isKnown() {
@@ -67,18 +85,18 @@ export class Zone {
     return new Zone(this.#origin, this.#ttl, pools);
   }
 
-  answer(question: Question): ZoneAnswer {
+  /** @param flow names the client's socket */
+  answer(question: Question, flow?: string): ZoneAnswer {
     const name = question.name.toLowerCase();
     const isTransfer = question.type === 'AXFR' || question.type === 'IXFR';
     if (question.class !== 'IN' || isTransfer || !isWithin(name, this.#origin)) return { code: 'REFUSED' };
     if (name === this.#origin && question.type === 'SOA') return this.#found([this.#soa()]);
     const labels = name.split('.');
     for (let depth = 0; depth <= 2; depth++) {
-      const poolName = labels.slice(depth).join('.');
-      const pool = this.#pools.get(poolName);
-      if (pool === undefined) continue;
-      if (!pool.isKnown) return { code: 'SERVFAIL' };
-      const answer = this.#ofPool(question, labels.slice(0, depth).join('.'), poolName, pool);
+      const published = this.#pools.get(labels.slice(depth).join('.'));
+      if (published === undefined) continue;
+      if (!published.pool.isKnown) return { code: 'SERVFAIL' };
+      const answer = this.#ofPool(question, labels.slice(0, depth).join('.'), published, flow);
       if (answer !== undefined) return answer;
     }
     // Resolvers take NXDOMAIN to deny all names below as well (RFC 8020).
@@ -86,51 +104,65 @@ export class Zone {
     return { code: hasNamesBelow ? 'NOERROR' : 'NXDOMAIN', authorities: [this.#soa()] };
   }
 
-  /**
-   * Call this when an answer for the name was truncated. A large pool's next answer then begins one server later, so that all get their
-   * turn. A larger step would make HAProxy replace many of its servers at each query.
-   */
-  rotate(name: string): void {
-    const poolName = name.toLowerCase().replace(/^(_[^.]+\.)+/, '');
-    if (this.#pools.has(poolName)) this.#rotations.set(poolName, (this.#rotations.get(poolName) ?? 0) + 1);
-  }
-
   /** @param prefix what the question has before the pool's name @returns undefined if there is no such name */
   #ofPool(
     { name, type }: Question,
     prefix: string,
-    poolName: string,
-    pool: ZonePool,
+    published: PublishedPool,
+    flow: string | undefined,
   ): ZoneAnswer | undefined {
-    const { servers } = pool.balancer;
-    const addresses = (of: readonly Server[]): Answer[] =>
-      this.#addresses(name, of).filter((record) => record.type === type);
+    const { servers } = published.pool.balancer;
     if (prefix === '') {
-      if (type === 'SRV') return this.#services(name, poolName, servers);
-      // Clients ask for A and AAAA together. If both took a turn, every second server would never be first.
-      const turnType = servers.some(({ hosts }) => hosts.some((host) => typeOf(host) === 'A')) ? 'A' : 'AAAA';
-      const first = type === turnType ? pool.balancer.select() : undefined;
-      const best = Math.max(...servers.map(priorityOf));
-      const active = this.#rotated(
-        poolName,
-        servers.filter((server) => priorityOf(server) === best),
-      );
-      return this.#found(addresses(first === undefined ? active : [first, ...active]));
+      if (type === 'SRV') return this.#services(name, published.name, servers, flow);
+      return type === 'A' || type === 'AAAA' ? this.#poolAddresses(name, type, published) : this.#found([]);
     }
     const [, service, protocol] = /^(_[^.]+\.)?_(tcp|udp|sctp)$/.exec(prefix) ?? [];
     if (protocol !== undefined) {
       const offering = servers.filter((server) => server.protocol === protocol);
-      return this.#services(name, poolName, service !== undefined && type === 'SRV' ? offering : []);
+      return this.#services(
+        name,
+        published.name,
+        service !== undefined && type === 'SRV' ? offering : [],
+        flow,
+      );
     }
     const named = servers.filter((server) => [serverLabel(server), machineLabel(server)].includes(prefix));
-    return named.length === 0 ? undefined : this.#found(addresses(named));
+    if (named.length === 0) return undefined;
+    return this.#found(this.#addresses(name, named).filter((record) => record.type === type));
   }
 
-  #services(name: string, poolName: string, servers: readonly Server[]): ZoneAnswer {
+  /** The addresses of the servers that are not standbys. The server whose turn it is comes first. */
+  #poolAddresses(name: string, type: AddressType, { pool, paces, weightedTurns }: PublishedPool): ZoneAnswer {
+    const { balancer } = pool;
+    if (!balancer.servers.some((server) => hasAddress(server, type))) return this.#found([]);
+    const best = Math.max(...balancer.servers.map(priorityOf));
+    const active = balancer.servers.filter((server) => priorityOf(server) === best);
+    const ofType = active.filter((server) => hasAddress(server, type));
+    // Clients ask for A and AAAA together. If both took a turn of the policy, every second server would never be first.
+    const followsPolicy = type === 'A' || !balancer.servers.some((server) => hasAddress(server, 'A'));
+    const takeTurn = (): Server | undefined => {
+      const selected = followsPolicy ? balancer.select() : undefined;
+      if (selected !== undefined && hasAddress(selected, type)) return selected;
+      return weightedTurns[type].select(ofType, shareOf);
+    };
+    const turns = causesRepeats(name, active) ? paces[type].nextTurns(active.length) : 1;
+    const first = Array.from({ length: turns }, takeTurn).at(-1);
+    const { servers, advance } = this.#rotation.rotate(active, `${name.toLowerCase()} ${type}`);
+    const records = this.#addresses(name, first === undefined ? servers : [first, ...servers]);
+    return { ...this.#found(records.filter((record) => record.type === type)), rotate: advance };
+  }
+
+  #services(
+    name: string,
+    poolName: string,
+    servers: readonly Server[],
+    flow: string | undefined,
+  ): ZoneAnswer {
+    const rotated = this.#rotation.rotate(servers, `${name.toLowerCase()} SRV`, flow);
     const priorities = [...new Set(servers.map(priorityOf))].sort((one, other) => other - one);
     const largest = Math.max(...servers.map(shareOf));
     const targets = new Map<string, Answer[]>();
-    const records = this.#rotated(poolName, servers).map((server) => {
+    const records = rotated.servers.map((server) => {
       const target = `${serverLabel(server)}.${poolName}`;
       targets.set(target, this.#addresses(target, [server]));
       const priority = priorities.indexOf(priorityOf(server));
@@ -140,13 +172,11 @@ export class Zone {
     });
     records.sort((one, other) => one.priority - other.priority); // the best survive a truncation
     const answers = records.map((data): Answer => ({ type: 'SRV', name, ttl: this.#ttl, data }));
-    return { ...this.#found(answers), additionals: [...targets.values()].flat() };
-  }
-
-  #rotated(poolName: string, servers: readonly Server[]): readonly Server[] {
-    if (servers.length <= maxUnrotatedServers) return servers;
-    const first = (this.#rotations.get(poolName) ?? 0) % servers.length;
-    return [...servers.slice(first), ...servers.slice(0, first)];
+    return {
+      ...this.#found(answers),
+      additionals: [...targets.values()].flat(),
+      rotate: rotated.advance,
+    };
   }
 
   #addresses(name: string, servers: readonly Server[]): Answer[] {
@@ -164,6 +194,17 @@ export class Zone {
     const data = { mname: name, rname: `hostmaster.${name}`, serial: 1, minimum: this.#ttl };
     return { type: 'SOA', name, ttl: this.#ttl, data };
   }
+}
+
+/** Whether resolvers ask more than once for these addresses: again over TCP, or with a larger buffer. */
+function causesRepeats(name: string, servers: readonly Server[]): boolean {
+  const hosts = new Set(servers.flatMap((server) => server.hosts));
+  // The question has the name, with a byte before and after it, a type and a class.
+  const emptyBytes = headerBytes + name.length + 6;
+  const answerBytes = { A: emptyBytes, AAAA: emptyBytes };
+  for (const host of hosts) answerBytes[typeOf(host)] += recordBytes[typeOf(host)];
+  const storedBytes = hosts.size * glibcBuffer.addressBytes + name.length + glibcBuffer.spareBytes;
+  return Math.max(answerBytes.A, answerBytes.AAAA) > plainUdpBytes || storedBytes > glibcBuffer.sizeBytes;
 }
 
 /** A server's weight, or its free capacity. Never 0: as in the policies, a full server is still in use. */
@@ -186,7 +227,11 @@ function machineLabel({ host }: Server): string {
   return `ip-${host.replace(/:$/, ':0').replace(/[.:]/g, '-')}`;
 }
 
-function typeOf(host: string): 'A' | 'AAAA' {
+function hasAddress({ hosts }: Server, type: AddressType): boolean {
+  return hosts.some((host) => typeOf(host) === type);
+}
+
+function typeOf(host: string): AddressType {
   return host.includes(':') ? 'AAAA' : 'A';
 }
 
