@@ -113,6 +113,15 @@ describe('the first address', () => {
   });
 });
 
+test('the names of single servers follow changes of the pool, also for other machines', () => {
+  const { zone, balancer } = publish(serversOf(1));
+  const question = { name: 'ip-10-0-0-2-p2.web.pool', type: 'A', class: 'IN' } as const;
+  const zones = [zone, zone.forOtherMachines(() => undefined)];
+  expect(zones.map((each) => each.answer(question).code)).toEqual(['NXDOMAIN', 'NXDOMAIN']);
+  balancer.update(serversOf(2));
+  expect(zones.map((each) => each.answer(question).code)).toEqual(['NOERROR', 'NOERROR']);
+});
+
 describe('a truncated SRV answer', () => {
   function portsFor(zone: Zone, flow: string, type: RecordType = 'SRV'): number[] {
     const query = dns.encode({ questions: [{ name: 'web.pool', type }] });

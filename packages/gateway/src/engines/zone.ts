@@ -52,6 +52,8 @@ export class Zone {
   readonly #ttl: number;
   readonly #pools = new Map<string, PublishedPool>();
   readonly #rotation = new Rotation();
+  /** For each list of servers: those that a label names. */
+  readonly #labels = new WeakMap<readonly Server[], ReadonlyMap<string, readonly Server[]>>();
 
   /** @param pools by their names within the zone @throws RSerPoolError invalid-argument */
   constructor(origin: string, ttlSeconds: number, pools: Iterable<readonly [string, ZonePool]>) {
@@ -71,17 +73,22 @@ export class Zone {
 
   /** The same zone without loopback addresses. @param onWithheld gets the name of a pool whose answer lacks a server */
   forOtherMachines(onWithheld: (pool: string) => void): Zone {
-    const pools = [...this.#pools.values()].map(({ name, pool }): [string, ZonePool] => [
-      name.slice(0, -this.#origin.length - 1),
-      {
+    const pools = [...this.#pools.values()].map(({ name, pool }): [string, ZonePool] => {
+      /** By the list of servers, which the balancer replaces at each change. */
+      const choices = new WeakMap<readonly Server[], ServerChoice>();
+      const outward = {
         get isKnown() {
           return pool.isKnown;
         },
         get balancer() {
-          return forOtherMachines(pool.balancer, () => onWithheld(name));
+          const { servers } = pool.balancer;
+          const choice = choices.get(servers) ?? forOtherMachines(pool.balancer, () => onWithheld(name));
+          choices.set(servers, choice);
+          return choice;
         },
-      },
-    ]);
+      };
+      return [name.slice(0, -this.#origin.length - 1), outward];
+    });
     return new Zone(this.#origin, this.#ttl, pools);
   }
 
@@ -126,8 +133,8 @@ export class Zone {
         flow,
       );
     }
-    const named = servers.filter((server) => [serverLabel(server), machineLabel(server)].includes(prefix));
-    if (named.length === 0) return undefined;
+    const named = this.#byLabel(servers).get(prefix);
+    if (named === undefined) return undefined;
     return this.#found(this.#addresses(name, named).filter((record) => record.type === type));
   }
 
@@ -177,6 +184,21 @@ export class Zone {
       additionals: [...targets.values()].flat(),
       rotate: rotated.advance,
     };
+  }
+
+  /** HAProxy asks each second for every SRV target whose address did not fit into the answer, which can be hundreds. */
+  #byLabel(servers: readonly Server[]): ReadonlyMap<string, readonly Server[]> {
+    const known = this.#labels.get(servers);
+    if (known !== undefined) return known;
+    const byLabel = new Map<string, Server[]>();
+    for (const server of servers)
+      for (const label of [serverLabel(server), machineLabel(server)]) {
+        const named = byLabel.get(label) ?? [];
+        named.push(server);
+        byLabel.set(label, named);
+      }
+    this.#labels.set(servers, byLabel);
+    return byLabel;
   }
 
   #addresses(name: string, servers: readonly Server[]): Answer[] {
