@@ -1,4 +1,5 @@
-# Scrape your registrars as the job "rserpool", and your servers as "rserpool-servers". docs/operations/monitoring.md says what to do about each alert.
+# Scrape your registrars as the job "rserpool", and your servers as "rserpool-servers".
+# Each runbook_url is a path in the repository. docs/operations/monitoring.md shows how to point them at your copy.
 groups:
   - name: rserpool
     rules:
@@ -8,6 +9,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The registrar {{ $labels.instance }} does not answer
+          runbook_url: docs/operations/troubleshooting.md#no-registrar-answers
 
       - alert: AllRegistrarsDown
         expr: absent(up{job="rserpool"} == 1) # also when service discovery lists none
@@ -15,6 +17,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: No registrar answers, so no server can join its pool
+          runbook_url: docs/operations/troubleshooting.md#no-registrar-answers
 
       - alert: RegistrarVanished
         expr: count(up{job="rserpool"}) < quantile_over_time(0.9, count(up{job="rserpool"})[1d:1m])
@@ -22,6 +25,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Service discovery lists only {{ $value }} registrars, fewer than usual
+          runbook_url: docs/operations/troubleshooting.md#no-registrar-answers
 
       - alert: RegistrarNotReady
         expr: rserpool_registrar_ready == 0
@@ -29,6 +33,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The registrar {{ $labels.instance }} runs, but serves nobody
+          runbook_url: docs/operations/troubleshooting.md#no-registrar-answers
 
       - alert: RegistrarsDoNotSeeEachOther
         expr: rserpool_registrar_peers < scalar(sum(up{job="rserpool"})) - 1
@@ -36,6 +41,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The registrar {{ $labels.instance }} knows only {{ $value }} others
+          runbook_url: docs/operations/troubleshooting.md#registrars-list-different-servers
 
       # Unlike the alert above, this one needs no other registrar in the same Prometheus.
       - alert: RegistrarIsolated
@@ -44,6 +50,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The registrar {{ $labels.instance }} reaches none of its peers
+          runbook_url: docs/operations/troubleshooting.md#registrars-list-different-servers
 
       # Prometheus remembers the pool: a registrar that was restarted has never heard of it.
       - alert: PoolVanished
@@ -55,6 +62,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The pool {{ $labels.pool }} has no server in service
+          runbook_url: docs/operations/troubleshooting.md#clients-find-no-server
 
       - alert: FewServers
         expr: max by (pool) (rserpool_registrar_pool_elements{state="serving"}) > 0 < 2 # write how many you need
@@ -62,6 +70,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The pool {{ $labels.pool }} has only {{ $value }} in service
+          runbook_url: docs/operations/troubleshooting.md#clients-find-no-server
 
       - alert: ServersSick
         expr: max by (pool) (rserpool_registrar_pool_servers{state="sick"}) > 0
@@ -69,12 +78,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: In the pool {{ $labels.pool }}, the health check fails at {{ $value }} of the servers
+          runbook_url: docs/operations/troubleshooting.md#clients-find-no-server
 
       - alert: ServersExpired
         expr: max by (pool) (rserpool_registrar_pool_servers{state="expired"}) > 0
         labels: { severity: critical }
         annotations:
           summary: In the pool {{ $labels.pool }}, clients refuse the certificate of {{ $value }} of the servers
+          runbook_url: docs/operations/troubleshooting.md#a-certificate-expires
 
       # If your certificates live for less than a month, write a shorter time here and in the next alert.
       - alert: ServerCertificateExpires
@@ -82,19 +93,22 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The certificate of a server of the pool {{ $labels.pool }} has less than 14 days left
+          runbook_url: docs/operations/troubleshooting.md#a-certificate-expires
 
       - alert: CertificateExpires
         expr: rserpool_registrar_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: { severity: warning }
         annotations:
           summary: The certificate of {{ $labels.instance }} has less than 14 days left
+          runbook_url: docs/operations/troubleshooting.md#a-certificate-expires
 
       # Clients and proxies have no metric for their certificates, so their registrars report them.
       - alert: ClientCertificateExpires
         expr: min by (identity, address) (rserpool_registrar_client_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
         labels: { severity: warning }
         annotations:
-          summary: The certificate of the client {{ $labels.identity }} at {{ $labels.address }} has less than 14 days left
+          summary: The certificate of a client ({{ $labels.identity }}) at {{ $labels.address }} has less than 14 days left
+          runbook_url: docs/operations/troubleshooting.md#a-certificate-expires
 
       - alert: HandshakesRefused
         expr: >-
@@ -103,6 +117,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The process {{ $labels.instance }} refuses TLS handshakes ({{ $labels.reason }}), and logs their addresses
+          runbook_url: docs/operations/troubleshooting.md#tls-connections-fail
 
       - alert: ReloadFailed
         expr: rserpool_registrar_reload_failed == 1
@@ -110,6 +125,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The registrar {{ $labels.instance }} cannot use its new certificates or access file
+          runbook_url: docs/operations/troubleshooting.md#tls-connections-fail
 
       - alert: AccessDenied
         expr: >-
@@ -117,6 +133,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The registrar {{ $labels.instance }} denies an identity or another operation scope
+          runbook_url: docs/operations/troubleshooting.md#a-server-does-not-join-its-pool
 
       - alert: ServersDie
         expr: >-
@@ -124,6 +141,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Servers have left their pools without saying so ({{ $labels.reason }})
+          runbook_url: docs/operations/troubleshooting.md#servers-die-one-after-another
 
       # Only a server's home registrar counts these reasons, so the sum has each server once.
       - alert: ManyServersLost
@@ -133,6 +151,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The registrars have lost about {{ $value | printf "%.0f" }} servers within five minutes
+          runbook_url: docs/operations/troubleshooting.md#servers-die-one-after-another
 
       # Any lookup of an empty pool counts as unknownPoolHandle. PoolVanished reports a pool that should not be empty.
       - alert: RequestsRefused
@@ -140,6 +159,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The registrar {{ $labels.instance }} refuses requests ({{ $labels.cause }})
+          runbook_url: docs/operations/troubleshooting.md#a-server-does-not-join-its-pool
 
   # Clients send a bad server only a call now and then, so these rules look at the share of its own calls, and not of the pool's.
   - name: rserpool-servers
@@ -190,6 +210,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: In the pool {{ $labels.pool }}, {{ $value | humanizePercentage }} of a method's calls fail at the server {{ $labels.server }} on {{ $labels.host }}
+          runbook_url: docs/operations/troubleshooting.md#calls-fail-or-time-out
 
       - alert: CallsTimeOut
         expr: outcome:rserpool_calls:share{outcome="timeout"} > 0.05
@@ -197,6 +218,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: In the pool {{ $labels.pool }}, {{ $value | humanizePercentage }} of a method's calls time out at the server {{ $labels.server }} on {{ $labels.host }}
+          runbook_url: docs/operations/troubleshooting.md#calls-fail-or-time-out
 
       # A method's share of application errors is 20 percentage points above that of the pool's other servers. The last term keeps chance
       # from raising the alert when calls are few: it is at least three standard errors of the difference.
@@ -212,6 +234,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: In the pool {{ $labels.pool }}, {{ $value | humanizePercentage }} of a method's answers are application errors at the server {{ $labels.server }} on {{ $labels.host }}, far more than at the others
+          runbook_url: docs/operations/troubleshooting.md#calls-fail-or-time-out
 
       - alert: ServerOverloaded
         expr: outcome:rserpool_calls:share{outcome="refused"} > 0.05
@@ -219,6 +242,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: In the pool {{ $labels.pool }}, {{ $value | humanizePercentage }} of a method's calls find no room at the server {{ $labels.server }} on {{ $labels.host }}
+          runbook_url: docs/operations/troubleshooting.md#calls-fail-or-time-out
 
       - alert: PoolFails
         expr: >-
@@ -228,6 +252,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: In the pool {{ $labels.pool }}, {{ $value | humanizePercentage }} of all calls fail
+          runbook_url: docs/operations/troubleshooting.md#calls-fail-or-time-out
 
       # No metric tells a long poll that ends by its timeout from a handler that hangs. Make this critical if you have no long polls,
       # or after you have left them out with {method!="poll"}, here and in outcome:rserpool_calls:share.
@@ -241,6 +266,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: In the pool {{ $labels.pool }}, {{ $value | humanizePercentage }} of all calls time out or fail
+          runbook_url: docs/operations/troubleshooting.md#calls-fail-or-time-out
 
       # Callers get ten minutes to come back. To ignore a method whose steps may be left half done, add {method!="ask"}.
       - alert: CallsAbandoned
@@ -251,6 +277,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: In the pool {{ $labels.pool }}, about {{ $value | printf "%.0f" }} calls of {{ $labels.method }} stopped between their steps, and were not continued
+          runbook_url: docs/operations/troubleshooting.md#calls-fail-or-time-out
 
       # The median of a method is over 10 ms, and four times that of the pool's other servers. The last bucket caps medians at 10 s, so
       # from there on the means are compared.
@@ -272,6 +299,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: In the pool {{ $labels.pool }}, calls take {{ $value | humanizeDuration }} at the server {{ $labels.server }} on {{ $labels.host }}
+          runbook_url: docs/operations/troubleshooting.md#calls-fail-or-time-out
 
       # A new server may refuse all states before its first scrape, which `increase` would miss. Expired tokens are normal.
       - alert: StatesRefused
@@ -283,6 +311,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: In the pool {{ $labels.pool }}, the server {{ $labels.server }} on {{ $labels.host }} refuses the states of sessions ({{ $labels.reason }})
+          runbook_url: docs/operations/troubleshooting.md#sessions-fail-after-a-failover-or-a-deploy
 
       - alert: ServeThrows
         expr: >-
@@ -293,6 +322,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: In the pool {{ $labels.pool }}, exceptions end sessions at the server {{ $labels.server }} on {{ $labels.host }}
+          runbook_url: docs/operations/troubleshooting.md#messages-are-not-committed
 
       # By default, a client waits 30 s for a commit. If you raise its commitTimeoutMs, raise this time too.
       - alert: CommitsStall
@@ -300,12 +330,22 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: In the pool {{ $labels.pool }}, a session has had no commit for {{ $value | humanizeDuration }} at the server {{ $labels.server }} on {{ $labels.host }}
+          runbook_url: docs/operations/troubleshooting.md#messages-are-not-committed
 
+      # Clients also report a server that throws or does not commit, which has one of the two alerts above. The wait is for its first scrape.
       - alert: ServerUnreachable
-        expr: max by (pool, server, host) (rserpool_registrar_server_unreachable_seconds) >= 30
+        expr: >-
+          max by (pool, server, host) (rserpool_registrar_server_unreachable_seconds) >= 30
+          unless on (pool, server) (
+            increase(rserpool_server_exceptions_total[3m]) > 0
+            or (rserpool_server_exceptions_total > 0 unless rserpool_server_exceptions_total offset 3m)
+            or max_over_time(rserpool_server_uncommitted_age_seconds[2m]) > 25
+          )
+        for: 30s
         labels: { severity: warning }
         annotations:
           summary: In the pool {{ $labels.pool }}, clients cannot reach the server {{ $labels.server }} on {{ $labels.host }}
+          runbook_url: docs/operations/troubleshooting.md#one-server-gets-no-work
 
       - alert: ServerWithoutRegistrar
         expr: >-
@@ -315,6 +355,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: In the pool {{ $labels.pool }}, the server {{ $labels.server }} on {{ $labels.host }} reaches no registrar
+          runbook_url: docs/operations/troubleshooting.md#no-registrar-answers
 
       # A server that reaches no registrar at all has the alert above, unless `rserpool register` stands for it.
       - alert: ServerOutOfPool
@@ -326,6 +367,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The server {{ if $labels.server }}{{ $labels.server }} on {{ $labels.host }} {{ end }}at {{ $labels.instance }} is out of the pool {{ $labels.pool }}, because no registrar accepts it
+          runbook_url: docs/operations/troubleshooting.md#a-server-does-not-join-its-pool
 
       # It names the servers that the target had last, or else only the target.
       - alert: ServerDown
@@ -338,6 +380,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The server {{ if $labels.server }}{{ $labels.server }} on {{ $labels.host }} {{ end }}at {{ $labels.instance }} does not answer
+          runbook_url: docs/operations/troubleshooting.md#one-server-gets-no-work
 
   - name: rserpool-gateways
     rules:
@@ -347,6 +390,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The proxy {{ $labels.instance }} reaches no registrar, and uses an old list of the pool {{ $labels.pool }}
+          runbook_url: docs/operations/troubleshooting.md#no-registrar-answers
 
   - name: rserpool-sara
     rules:
@@ -359,3 +403,4 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Both SARA dispatchers of {{ $labels.address }} run, but they do not reach each other
+          runbook_url: docs/operations/troubleshooting.md#saras-dispatchers-are-split
