@@ -11,14 +11,13 @@ import type { ServerProbe } from './availability/server-probes.ts';
 import { Servers } from './availability/servers.ts';
 import { saraRulesOf } from './compatibility/sara-rules.ts';
 import { sourceTest } from './forwarding/allowed-sources.ts';
-import type { DataPlane, DataPlaneOptions } from './forwarding/data-plane.ts';
+import type { DataPlane, DataPlaneContext, DataPlaneOptions } from './forwarding/data-plane.ts';
 import { dataPlaneFor, whyUnusable } from './forwarding/data-planes.ts';
 import { SipDns, systemDns } from './forwarding/sip-dns.ts';
 import { openBeacon } from './recovery/address-beacon.ts';
 import { AddressProbe } from './recovery/address-probe.ts';
 import { untilHandedOver, untilSuccessorListens } from './recovery/handover.ts';
 import type { Partnership } from './recovery/partnership.ts';
-import type { Replication } from './recovery/replication.ts';
 import { joinPartner } from './recovery/second-dispatcher.ts';
 import type { PartnerOptions } from './recovery/second-dispatcher.ts';
 import { Service } from './recovery/service.ts';
@@ -28,7 +27,6 @@ import { callKey } from './sessions/call.ts';
 import type { Call, EndReason } from './sessions/call.ts';
 import { recordOf } from './sessions/call-record.ts';
 import type { CallDetailRecord } from './sessions/call-record.ts';
-import { CallTable } from './sessions/call-table.ts';
 import type { AddressState, DispatcherHost } from './sessions/protocol.ts';
 import { registrationsByServer, serverStatus } from './status.ts';
 import type { DispatcherStatus, ServerStatus } from './status.ts';
@@ -85,15 +83,18 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
   constructor(options: SaraDispatcherOptions) {
     super();
     this.#options = options;
-    const replica = (): Replication | undefined =>
-      this.#plane.protocol.isReplicated ? this.#partnership?.replication : undefined;
+    const copyEvents: DataPlaneContext['copyEvents'] = {
+      onCall: (call) => this.#partnership?.replication.onCall(call),
+      onCallGone: (call) => this.#partnership?.replication.onCallGone(callKey(call)),
+    };
     this.#plane = dataPlaneFor({
       options: { ...saraRulesOf(options.user).options, ...options },
       hasPartner: options.partner !== undefined,
       onProbe: () => this.#partnership?.onProbe() ?? false,
       hostWith: (transmitter) => Object.assign(this.#newHost(), transmitter),
-      onCall: (call) => replica()?.onCall(call),
-      onCallGone: (call) => replica()?.onCallGone(callKey(call)),
+      copyEvents,
+      onCall: (call) => this.#plane.protocol.isReplicated && copyEvents.onCall(call),
+      onCallGone: (call) => this.#plane.protocol.isReplicated && copyEvents.onCallGone(call),
       onCallEnded: (call, packets) => this.#onCallEnded(call, packets),
     });
     this.#servers = new Servers(new ServerPool(options), {
@@ -233,11 +234,7 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
   }
 
   async #findPartner(partner: PartnerOptions): Promise<void> {
-    const { calls, isReplicated, host } = this.#plane.protocol;
-    const ignore = (): void => undefined;
-    const copied = isReplicated
-      ? calls
-      : new CallTable(host, { onCall: ignore, onCallGone: ignore, onPortsFree: ignore });
+    const { calls, copies } = this.#plane.protocol;
     const events: Omit<PartnershipEvents, 'send'> = {
       address: await this.#sharedAddress(),
       onActive: (reason) => {
@@ -257,7 +254,7 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
         if (this.#servers.pool.adopt(servers)) this.#servers.update(calls.counts);
       },
     };
-    this.#closeLink = await joinPartner(partner, copied, events, (made) => (this.#partnership = made));
+    this.#closeLink = await joinPartner(partner, copies, events, (made) => (this.#partnership = made));
     if (this.#service.obstacle !== undefined) this.#onObstacle(this.#service.obstacle);
   }
 

@@ -1,6 +1,8 @@
 import { VirtualClock, VirtualHost } from '@rserpool/world';
 import type { Address } from '../src/sessions/address.ts';
-import type { SipServer } from '../src/sessions/call.ts';
+import { callKey } from '../src/sessions/call.ts';
+import type { Call, SipServer } from '../src/sessions/call.ts';
+import type { CallTable } from '../src/sessions/call-table.ts';
 import { RtspDispatcher } from '../src/sessions/rtsp/rtsp-dispatcher.ts';
 import type { RtspSession } from '../src/sessions/rtsp/rtsp-session.ts';
 import { recordedAnswer, recording } from './rtsp-recording.ts';
@@ -19,10 +21,17 @@ export class TestRtsp {
   servers = servers;
   ports = 100;
   readonly dispatcher: RtspDispatcher;
+  /** The clients' ports in each attempt to reset connections. */
+  readonly resets: number[][] = [];
+  /** Why sessions have ended. */
+  readonly records: (string | undefined)[] = [];
+  #isActive = true;
+  #standby: TestRtsp | undefined;
   #nextPort = 20_000;
 
   constructor(callsPerServer = Infinity) {
     const host = testHost(new VirtualHost(this.clock, 'dispatcher'), {
+      isActive: () => this.#isActive,
       takePorts: (): number | undefined => {
         if (this.ports-- <= 0) return undefined;
         this.openPorts.add((this.#nextPort += 4));
@@ -35,8 +44,35 @@ export class TestRtsp {
     const events = {
       ...{ onCall: () => undefined, onCallGone: () => undefined },
       onPortsFree: (port: number) => void this.openPorts.delete(port),
+      onCallEnded: ({ endReason }: Call) => void this.records.push(endReason),
     };
-    this.dispatcher = new RtspDispatcher(host, { address: own, callsPerServer }, events);
+    const standby = (): CallTable | undefined =>
+      this.#isActive ? this.#standby?.dispatcher.copies : undefined;
+    const copyEvents = {
+      onCall: (call: Call) => standby()?.copy(call),
+      onCallGone: (call: Call) => standby()?.remove(callKey(call)),
+    };
+    this.dispatcher = new RtspDispatcher(host, { address: own, callsPerServer }, events, copyEvents);
+  }
+
+  /** @returns a second dispatcher, which gets the copies of this one */
+  withStandby(): TestRtsp {
+    this.#standby = new TestRtsp();
+    this.#standby.standBy();
+    return this.#standby;
+  }
+
+  takeOver(): void {
+    this.#isActive = true;
+    this.dispatcher.onActive();
+    this.dispatcher.connections.startResets(
+      (stale) => void this.resets.push(stale.map(({ client }) => client.port)),
+    );
+  }
+
+  standBy(): void {
+    this.#isActive = false;
+    this.dispatcher.connections.stopResets();
   }
 
   connect(port: number): TestConnection {
@@ -50,6 +86,7 @@ export class TestConnection {
   readonly servers: Address[] = [];
   isClosed = false;
   isHalfClosed = false;
+  isReset = false;
   /** What the server got last. */
   asked = '';
   /** What the client got last. */
@@ -57,13 +94,17 @@ export class TestConnection {
 
   constructor(test: TestRtsp, client: Address) {
     this.#test = test;
-    this.session = test.dispatcher.accept(client, {
-      toClient: (data) => (this.heard += Buffer.from(data).toString('latin1')),
-      toServer: (data) => (this.asked += Buffer.from(data).toString('latin1')),
-      connect: (server) => void this.servers.push(server),
-      endToServer: () => (this.isHalfClosed = true),
-      close: () => (this.isClosed = true),
-    });
+    this.session = test.dispatcher.accept(
+      { client, own },
+      {
+        toClient: (data) => (this.heard += Buffer.from(data).toString('latin1')),
+        toServer: (data) => (this.asked += Buffer.from(data).toString('latin1')),
+        connect: (server) => void this.servers.push(server),
+        endToServer: () => (this.isHalfClosed = true),
+        reset: () => (this.isReset = true),
+        close: () => (this.isClosed = true),
+      },
+    );
   }
 
   /** The client says something. @returns what the server gets until a moment later */

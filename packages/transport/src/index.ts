@@ -18,6 +18,7 @@ export { AddressAnnouncer } from './linux/address-announcer.ts';
 export { BroadcastSocket } from './linux/broadcast-socket.ts';
 export { FrameSocket, virtualHeaderBytes } from './linux/frame-socket.ts';
 export type { FilterInstruction } from './linux/frame-socket.ts';
+export { RawTcpSender } from './linux/raw-tcp-sender.ts';
 export * from './real-time.ts';
 export * from './tcp/tcp-transport.ts';
 export * from './tcp/tls-options.ts';

@@ -1,6 +1,7 @@
 import type { SecureContextOptions } from 'node:tls';
 import type { Call, SipServer } from '../sessions/call.ts';
 import type { CallDetailRecord } from '../sessions/call-record.ts';
+import type { CallTableEvents } from '../sessions/call-table.ts';
 import type { DispatcherHost, DispatcherOptions, Protocol } from '../sessions/protocol.ts';
 import type { NftTable } from './linux/nft-table.ts';
 
@@ -41,6 +42,8 @@ export interface DataPlaneContext {
   /** The partner probes the virtual IP. @returns whether to answer */
   readonly onProbe: () => boolean;
   hostWith(transmitter: Partial<Transmitter>): DispatcherHost;
+  /** For a protocol whose `copies` are a table of their own. */
+  readonly copyEvents: Pick<CallTableEvents, 'onCall' | 'onCallGone'>;
   onCall(call: Call): void;
   onCallGone(call: Call): void;
   /** @param packets undefined if they do not all pass this machine */

@@ -168,6 +168,7 @@ export class Service {
   /** Ends its helper processes too. */
   stop(): void {
     clearInterval(this.#timer);
+    this.#plane.standBy(); // while the host has the address from which clients are told
     for (const address of this.#moving) address.close();
     this.close();
     this.#plane.close();

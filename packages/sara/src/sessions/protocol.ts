@@ -97,8 +97,6 @@ export abstract class Protocol {
   readonly admission: AdmissionControl;
   readonly refusals: Refusals;
   readonly sourceLimit: SourceLimit;
-  /** Whether a standby can continue its sessions. */
-  readonly isReplicated: boolean = true;
   readonly host: DispatcherHost;
   readonly options: DispatcherOptions;
   /** Dead servers whose sessions are being ended. */
@@ -112,6 +110,16 @@ export abstract class Protocol {
     this.admission = new AdmissionControl(host, options);
     this.refusals = new Refusals(host);
     this.sourceLimit = new SourceLimit(host, options.sourceLimitPerSecond);
+  }
+
+  /** The table that the standby copies. */
+  get copies(): CallTable {
+    return this.calls;
+  }
+
+  /** Whether a standby has all its sessions, and can continue them. */
+  get isReplicated(): boolean {
+    return this.copies === this.calls;
   }
 
   /** Whether a client may begin a session with a connection. If not, that is counted. */

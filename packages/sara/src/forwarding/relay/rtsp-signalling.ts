@@ -1,7 +1,9 @@
 import type { Socket as UdpSocket } from 'node:dgram';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { answerProbes } from '../../recovery/address-probe.ts';
+import { ConnectionResets } from '../../recovery/connection-resets.ts';
 import type { CallTableEvents } from '../../sessions/call-table.ts';
 import { MessageReader } from '../../sessions/message-reader.ts';
 import { hostFor } from '../../sessions/protocol.ts';
@@ -12,7 +14,7 @@ import type { DataPlaneContext, Transmitter } from '../data-plane.ts';
 import { openWhenFree } from './open-socket.ts';
 import { lanes, paced } from './pacing.ts';
 import type { Signalling } from './relay-plane.ts';
-import { TcpListener, peerOf } from './tcp-listener.ts';
+import { TcpListener, peerOf, reset } from './tcp-listener.ts';
 
 /** How long a peer may take for the last bytes of a session. */
 const lingerMs = 5_000;
@@ -23,6 +25,9 @@ const halfClosedMs = 60_000;
 export class RtspSignalling implements Signalling {
   readonly protocol: RtspDispatcher;
   readonly #listener: TcpListener;
+  /** Undefined without a partner. */
+  readonly #resets: ConnectionResets | undefined;
+  /** Open while it serves. */
   readonly #sockets: UdpSocket[] = [];
   readonly #onProbe: () => boolean;
   readonly #reuseAddress: boolean | undefined;
@@ -32,13 +37,16 @@ export class RtspSignalling implements Signalling {
     const host = context.hostWith({ takePorts });
     this.#onProbe = context.onProbe;
     this.#reuseAddress = options.reuseAddress;
-    this.protocol = new RtspDispatcher(host, options, events);
+    this.protocol = new RtspDispatcher(host, options, events, context.copyEvents);
     const accept = (socket: Socket): void => {
       if (this.protocol.mayConnect(peerOf(socket)))
         joinRtsp(socket, this.protocol, hostFor('server', options));
       else socket.destroy();
     };
     this.#listener = new TcpListener(host, options.address, accept, this.protocol.refusals);
+    this.#resets = context.hasPartner
+      ? new ConnectionResets(host, (task) => this.#withFreePort(task))
+      : undefined;
   }
 
   async listen(isWanted: () => boolean, onBound: () => Promise<void>): Promise<void> {
@@ -50,16 +58,29 @@ export class RtspSignalling implements Signalling {
     this.#sockets.push(...sockets.map((socket) => answerProbes(socket, this.#onProbe)));
     await onBound();
     if (isWanted()) await this.#listener.listen();
+    if (isWanted()) this.protocol.connections.startResets((stale) => void this.#resets?.attempt(stale));
   }
 
   stopListening(): void {
+    this.protocol.connections.stopResets();
+    this.#resets?.stop();
     this.#listener.stopListening();
     for (const socket of this.#sockets.splice(0)) socket.close();
   }
 
   close(): void {
     this.stopListening();
+    this.#listener.resetConnections();
     this.#listener.close();
+  }
+
+  async #withFreePort(task: () => Promise<void>): Promise<void> {
+    this.#listener.stopListening();
+    await task();
+    await nextTurn(); // Node binds a socket after `connect` has returned
+    if (this.#sockets.length === 0) return;
+    this.#listener.stopListening(); // another task may have ended meanwhile
+    await this.#listener.listen();
   }
 }
 
@@ -67,32 +88,37 @@ export class RtspSignalling implements Signalling {
 function joinRtsp(client: Socket, dispatcher: RtspDispatcher, localAddress: string): void {
   const input = paced(client, lanes.clients);
   let server: Socket | undefined;
-  const session = dispatcher.accept(peerOf(client), {
-    toClient: (data) => {
-      if (!client.write(data)) server?.pause();
+  const own = { host: client.localAddress ?? '', port: client.localPort ?? 0 };
+  const session = dispatcher.accept(
+    { client: peerOf(client), own },
+    {
+      toClient: (data) => {
+        if (!client.write(data)) server?.pause();
+      },
+      toServer: (data) => {
+        if (server?.write(data) === false) input.pause();
+      },
+      connect: ({ host, port }) => {
+        server?.removeAllListeners('close').destroy();
+        input.resume();
+        // Servers send their streams to the machine that has connected.
+        const socket = connect({ host, port, localAddress, noDelay: true });
+        socket.on('data', (data) => session.onServerData(data));
+        socket.on('drain', () => input.resume());
+        socket.on('error', () => undefined); // 'close' follows
+        socket.on('close', () => session.onServerClosed());
+        server = socket;
+      },
+      endToServer: () => server?.end(),
+      reset: () => reset(client),
+      close: () => {
+        for (const socket of [client, server]) {
+          socket?.setTimeout(lingerMs, () => socket.destroy());
+          socket?.destroySoon();
+        }
+      },
     },
-    toServer: (data) => {
-      if (server?.write(data) === false) input.pause();
-    },
-    connect: ({ host, port }) => {
-      server?.removeAllListeners('close').destroy();
-      input.resume();
-      // Servers send their streams to the machine that has connected.
-      const socket = connect({ host, port, localAddress, noDelay: true });
-      socket.on('data', (data) => session.onServerData(data));
-      socket.on('drain', () => input.resume());
-      socket.on('error', () => undefined); // 'close' follows
-      socket.on('close', () => session.onServerClosed());
-      server = socket;
-    },
-    endToServer: () => server?.end(),
-    close: () => {
-      for (const socket of [client, server]) {
-        socket?.setTimeout(lingerMs, () => socket.destroy());
-        socket?.destroySoon();
-      }
-    },
-  });
+  );
   input.on('data', (data: Buffer) => session.onClientData(data));
   // It may have closed only its sending half, and wait for answers and streams.
   input.on('end', () => {

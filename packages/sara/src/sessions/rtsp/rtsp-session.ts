@@ -26,6 +26,8 @@ export interface RtspConnections {
   endToServer(): void;
   /** Ends both connections when what was sent has arrived. */
   close(): void;
+  /** Resets the client's connection. */
+  reset(): void;
 }
 
 /** What the connection of a client carries: requests and responses in both directions, and packets of streams between them. */
@@ -46,6 +48,7 @@ export class RtspSession {
   /** The ANNOUNCE that waits for its answer. */
   #announce: TextMessage | undefined;
   #isReading = false;
+  #hasClientSpoken = false;
   #hasClientEnded = false;
   #isOver = false;
   /** `host:port` by which the client calls us. */
@@ -66,7 +69,13 @@ export class RtspSession {
     return addressText(this.#client);
   }
 
+  /** Whether the connection is open, and the client has sent nothing on it. */
+  get isUnused(): boolean {
+    return !this.#hasClientSpoken && !this.#isOver;
+  }
+
   onClientData(data: Uint8Array): void {
+    this.#hasClientSpoken = true;
     this.#fromClient.push(data);
     if (this.#isWaiting() && this.#fromClient.heldBytes > maxEarlyBytes) this.end();
     this.#readClient();

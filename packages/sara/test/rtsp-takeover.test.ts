@@ -1,0 +1,59 @@
+import { expect, test } from 'vitest';
+import { play, TestRtsp } from './test-rtsp.ts';
+
+test('the standby counts no session, and resets the open connections eight times in 30 s once it serves', () => {
+  const active = new TestRtsp();
+  const standby = active.withStandby();
+  const [playing, , closed] = [active.connect(1), active.connect(2), active.connect(3)];
+  play(playing);
+  closed.session.end();
+  standby.clock.runFor(60_000);
+  expect([standby.dispatcher.calls.size, standby.resets]).toEqual([0, []]);
+
+  standby.takeOver();
+  standby.clock.runFor(1);
+  expect(standby.resets).toEqual([[1, 2]]);
+  standby.clock.runFor(30_000);
+  expect(standby.resets).toEqual(Array.from({ length: 8 }, () => [1, 2]));
+  expect([standby.dispatcher.copies.size, standby.records]).toEqual([0, []]);
+});
+
+test('a client that connects again from the same port is left alone', () => {
+  const active = new TestRtsp();
+  const standby = active.withStandby();
+  for (const port of [1, 2]) active.connect(port);
+  standby.takeOver();
+  standby.clock.runFor(1);
+  const again = standby.connect(1);
+  play(again);
+  standby.clock.runFor(60_000);
+  expect(standby.resets.slice(0, 2)).toEqual([[1, 2], [2]]);
+  expect([again.isReset, standby.dispatcher.copies.size]).toEqual([false, 1]);
+});
+
+test('a new connection that stays silent is reset only after a takeover', () => {
+  const active = new TestRtsp();
+  const standby = active.withStandby();
+  const before = active.connect(1);
+  active.clock.runFor(60_000);
+  standby.takeOver();
+  const during = standby.connect(2);
+  standby.clock.runFor(31_000);
+  const after = standby.connect(3);
+  standby.clock.runFor(60_000);
+  expect([before.isReset, during.isReset, after.isReset]).toEqual([false, true, false]);
+});
+
+test('a dispatcher that has yielded keeps its closed connections listed, and resets them if it serves again', () => {
+  const dispatcher = new TestRtsp();
+  const connection = dispatcher.connect(1);
+  play(connection);
+  dispatcher.standBy();
+  connection.session.end();
+  expect(dispatcher.records).toEqual(['closed']);
+  dispatcher.takeOver();
+  dispatcher.clock.runFor(1);
+  dispatcher.standBy();
+  dispatcher.clock.runFor(60_000);
+  expect([dispatcher.resets, dispatcher.dispatcher.copies.size]).toEqual([[[1]], 1]);
+});
