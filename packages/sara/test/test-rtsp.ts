@@ -3,6 +3,7 @@ import type { Address } from '../src/sessions/address.ts';
 import { callKey } from '../src/sessions/call.ts';
 import type { Call, SipServer } from '../src/sessions/call.ts';
 import type { CallTable } from '../src/sessions/call-table.ts';
+import type { DispatcherOptions } from '../src/sessions/protocol.ts';
 import { RtspDispatcher } from '../src/sessions/rtsp/rtsp-dispatcher.ts';
 import type { RtspSession } from '../src/sessions/rtsp/rtsp-session.ts';
 import { recordedAnswer, recording } from './rtsp-recording.ts';
@@ -29,7 +30,7 @@ export class TestRtsp {
   #standby: TestRtsp | undefined;
   #nextPort = 20_000;
 
-  constructor(callsPerServer = Infinity) {
+  constructor(callsPerServer = Infinity, options: Partial<DispatcherOptions> = {}) {
     const host = testHost(new VirtualHost(this.clock, 'dispatcher'), {
       isActive: () => this.#isActive,
       takePorts: (): number | undefined => {
@@ -52,7 +53,12 @@ export class TestRtsp {
       onCall: (call: Call) => standby()?.copy(call),
       onCallGone: (call: Call) => standby()?.remove(callKey(call)),
     };
-    this.dispatcher = new RtspDispatcher(host, { address: own, callsPerServer }, events, copyEvents);
+    this.dispatcher = new RtspDispatcher(
+      host,
+      { address: own, callsPerServer, ...options },
+      events,
+      copyEvents,
+    );
   }
 
   /** @returns a second dispatcher, which gets the copies of this one */
@@ -75,8 +81,8 @@ export class TestRtsp {
     this.dispatcher.connections.stopResets();
   }
 
-  connect(port: number): TestConnection {
-    return new TestConnection(this, { host: '10.0.1.7', port });
+  connect(port: number, host = '10.0.1.7'): TestConnection {
+    return new TestConnection(this, { host, port });
   }
 }
 

@@ -19,7 +19,7 @@ export async function untilHandedOver(
   protocol: Protocol,
   limitMs: number,
 ): Promise<boolean> {
-  const { host, calls, isReplicated } = protocol;
+  const { host } = protocol;
   const ringingEndMs = host.nowMs() + limitMs;
   const tell = onceEach((text) => host.log('info', text));
   let endMs = ringingEndMs;
@@ -47,7 +47,7 @@ export async function untilHandedOver(
       }
       if (hasStopped && !hasTried) endMs = Math.max(endMs, host.nowMs() + successorLimitMs);
       hasTried ||= hasStopped;
-    } else if (!isReplicated || calls.counts.lasting === 0) return true;
+    } else if (!protocol.hasSessionsToHandOver) return true;
     await sleep(lookAgainMs);
   } while (host.nowMs() < endMs);
   await endRinging(protocol);

@@ -83,6 +83,13 @@ const call: z.ZodType<Call> = z.object({
   isByeOwed: z.boolean().exactOptional(),
   hasMissedNotify: z.boolean().exactOptional(),
   owed: list(z.object({ start: z.string(), headers, body: z.string() })).exactOptional(),
+  rtsp: z
+    .object({
+      timeoutMs: z.number(),
+      hasStarted: z.boolean(),
+      streamUrls: list(z.tuple([z.number(), z.string()])),
+    })
+    .exactOptional(),
   topics: list(z.string()).exactOptional(),
   keptMs: maybeNumber,
   revision: maybeNumber,

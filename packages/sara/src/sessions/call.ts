@@ -116,6 +116,14 @@ export interface Call {
   readonly hasMissedNotify?: boolean;
   /** Final responses that the client gets over its next connection. */
   readonly owed?: readonly TextMessage[];
+  /** Of an RTSP session that outlives its connections. See `rtsp/lasting-sessions.ts`. */
+  readonly rtsp?: {
+    /** How long its server waits for a sign of the client. */
+    readonly timeoutMs: number;
+    /** The server has accepted PLAY or RECORD. */
+    readonly hasStarted: boolean;
+    readonly streamUrls: readonly (readonly [firstPort: number, url: string])[];
+  };
   /** Names by which others find it: a user, a Contact, an RTSP path. */
   readonly topics?: readonly string[];
   /** It is forgotten this long after its last change. Default: 32 s if it is over, and else never. */

@@ -51,6 +51,11 @@ export interface DispatcherOptions extends AdmissionOptions {
   readonly sourceLimitPerSecond?: number;
   /** The name of a SIP header in which servers get the IP address of the client. Default: only Via has it. */
   readonly sourceHeader?: string;
+  /**
+   * An RTSP session whose streams use UDP outlives its connection, and goes on at the standby. It ends by TEARDOWN or its server's timeout,
+   * and counts for admission and drains until then. Default false.
+   */
+  readonly keepsRtspSessions?: boolean;
 }
 
 /**
@@ -120,6 +125,11 @@ export abstract class Protocol {
   /** Whether a standby has all its sessions, and can continue them. */
   get isReplicated(): boolean {
     return this.copies === this.calls;
+  }
+
+  /** Whether it has sessions that a standby could continue. */
+  get hasSessionsToHandOver(): boolean {
+    return this.calls.counts.lasting > 0;
   }
 
   /** Whether a client may begin a session with a connection. If not, that is counted. */

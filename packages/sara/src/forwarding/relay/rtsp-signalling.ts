@@ -14,7 +14,7 @@ import type { DataPlaneContext, Transmitter } from '../data-plane.ts';
 import { openWhenFree } from './open-socket.ts';
 import { lanes, paced } from './pacing.ts';
 import type { Signalling } from './relay-plane.ts';
-import { TcpListener, peerOf, reset } from './tcp-listener.ts';
+import { TcpListener, peerOf } from './tcp-listener.ts';
 
 /** How long a peer may take for the last bytes of a session. */
 const lingerMs = 5_000;
@@ -70,7 +70,7 @@ export class RtspSignalling implements Signalling {
 
   close(): void {
     this.stopListening();
-    this.#listener.resetConnections();
+    this.protocol.resetConnections(this.#resets !== undefined);
     this.#listener.close();
   }
 
@@ -110,7 +110,10 @@ function joinRtsp(client: Socket, dispatcher: RtspDispatcher, localAddress: stri
         server = socket;
       },
       endToServer: () => server?.end(),
-      reset: () => reset(client),
+      reset: () => {
+        // Node cannot reset a socket that has begun to shut down.
+        if (!client.destroyed && !client.writableEnded) client.resetAndDestroy();
+      },
       close: () => {
         for (const socket of [client, server]) {
           socket?.setTimeout(lingerMs, () => socket.destroy());

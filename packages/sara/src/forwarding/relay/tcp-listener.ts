@@ -68,21 +68,11 @@ export class TcpListener {
     this.#server = undefined;
   }
 
-  /** Ends all connections by a reset. Some clients take a normal end for a pause, and wait. */
-  resetConnections(): void {
-    for (const socket of this.#sockets) reset(socket);
-  }
-
   /** Ends all connections, too. */
   close(): void {
     this.stopListening();
     for (const socket of this.#sockets) socket.destroy();
   }
-}
-
-/** Leaves a socket alone that has begun to shut down, since Node cannot reset that. */
-export function reset(socket: Socket): void {
-  if (!socket.destroyed && !socket.writableEnded) socket.resetAndDestroy();
 }
 
 /** Where the other side of a connection is. */

@@ -33,15 +33,20 @@ export type ResetAttempt = (connections: readonly ConnectionEnds[]) => void;
 export class ClientConnections {
   readonly #host: DispatcherHost;
   readonly #copies: CallTable;
+  readonly #isSpared: (client: Address) => boolean;
   /** IDs of the connections that this process has. */
   readonly #open = new Set<string>();
   /** Set while this dispatcher listens. */
   #attempt: ResetAttempt | undefined;
   /** IDs of stale connections that wait for their first attempt. */
   readonly #found = new Set<string>();
+  /** Entries whose attempts have begun. */
+  #resetting = new WeakSet<Call>();
   readonly #timers = new Set<Timer>();
 
-  constructor(host: DispatcherHost, copies: CallTable) {
+  /** @param isSpared whether a client's stale connection is left alone for now */
+  constructor(host: DispatcherHost, copies: CallTable, isSpared: (client: Address) => boolean) {
+    this.#isSpared = isSpared;
     this.#host = host;
     this.#copies = copies;
   }
@@ -67,12 +72,13 @@ export class ClientConnections {
   /** This dispatcher has the address, and listens. */
   startResets(attempt: ResetAttempt): void {
     this.#attempt = attempt;
-    for (const { id, client } of this.#copies.live()) if (id === idOf(client)) this.resetIfStale(client);
+    for (const { client } of this.#copies.live().filter(isConnectionEntry)) this.resetIfStale(client);
   }
 
   stopResets(): void {
     this.#attempt = undefined;
     this.#found.clear();
+    this.#resetting = new WeakSet();
     for (const timer of this.#timers) timer.cancel();
     this.#timers.clear();
   }
@@ -85,7 +91,10 @@ export class ClientConnections {
   }
 
   #resetFound(): void {
-    const stale = [...this.#found].flatMap((id) => (this.#open.has(id) ? [] : (this.#copies.get(id) ?? [])));
+    const stale = [...this.#found]
+      .flatMap((id) => (this.#open.has(id) ? [] : (this.#copies.get(id) ?? [])))
+      .filter((entry) => !this.#resetting.has(entry) && !this.#isSpared(entry.client));
+    for (const entry of stale) this.#resetting.add(entry);
     this.#found.clear();
     if (stale.length === 0) return;
     this.#host.log('info', 'resets RTSP connections that it cannot continue', { connections: stale.length });
@@ -109,6 +118,10 @@ export class ClientConnections {
     });
     this.#timers.add(timer);
   }
+}
+
+export function isConnectionEntry({ id }: Call): boolean {
+  return id.startsWith(idPrefix);
 }
 
 function idOf(client: Address): string {

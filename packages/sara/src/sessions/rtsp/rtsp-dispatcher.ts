@@ -1,10 +1,13 @@
+import { callKey } from '../call.ts';
 import type { Call } from '../call.ts';
 import { CallTable } from '../call-table.ts';
 import type { CallTableEvents } from '../call-table.ts';
 import { Protocol } from '../protocol.ts';
 import type { DispatcherHost, DispatcherOptions } from '../protocol.ts';
-import { ClientConnections } from './client-connections.ts';
+import { CallUsers } from './call-users.ts';
+import { ClientConnections, isConnectionEntry } from './client-connections.ts';
 import type { ConnectionEnds } from './client-connections.ts';
+import { LastingSessions, isLasting } from './lasting-sessions.ts';
 import { RtspSession } from './rtsp-session.ts';
 import type { RtspConnections } from './rtsp-session.ts';
 
@@ -16,12 +19,16 @@ const silentReturnMs = 3_000;
 
 /**
  * Gives each RTSP connection to a server of a pool (RFC 2326, and 7826 as GStreamer speaks it). A connection dies with the process that
- * has it. So the standby gets no copy of `calls`, but a table of its own, which counts in no status, record or drain.
+ * has it. So the standby does not copy `calls`, but a table that counts in no status, record or drain. It lists the
+ * {@link ClientConnections} and the {@link LastingSessions}.
  */
 export class RtspDispatcher extends Protocol {
   readonly connections: ClientConnections;
   readonly #copies: CallTable;
-  readonly #sessions = new Map<string, RtspSession>();
+  readonly #lasting: LastingSessions;
+  readonly #users = new CallUsers<RtspSession>();
+  /** Each resets an open connection, unless its streams can flow without it. */
+  readonly #resets = new Set<() => void>();
 
   /** @param events of `calls` @param copyEvents of `copies` */
   constructor(
@@ -30,35 +37,92 @@ export class RtspDispatcher extends Protocol {
     events: CallTableEvents,
     copyEvents: Pick<CallTableEvents, 'onCall' | 'onCallGone'>,
   ) {
-    super(host, options, events);
-    this.#copies = new CallTable(host, { ...copyEvents, onPortsFree: () => undefined });
-    this.connections = new ClientConnections(host, this.#copies);
-    this.#copies.onAdopted = ({ client }) => this.connections.resetIfStale(client);
+    super(host, options, {
+      ...events,
+      onCall: (call) => {
+        this.#lasting.onCall(call);
+        events.onCall(call);
+      },
+      onCallGone: (call) => {
+        this.#lasting.onCallGone(call);
+        events.onCallGone(call);
+      },
+    });
+    this.#copies = new CallTable(host, {
+      onCall: (copy) => {
+        copyEvents.onCall(copy);
+        if (!host.isActive() && !isConnectionEntry(copy)) this.#lasting.onCopy(copy);
+      },
+      onCallGone: (copy) => {
+        copyEvents.onCallGone(copy);
+        if (!host.isActive()) this.#lasting.onCopyGone(copy);
+      },
+      onPortsFree: () => undefined,
+    });
+    this.#copies.onAdopted = (copy) => {
+      if (isConnectionEntry(copy)) this.connections.resetIfStale(copy.client);
+      else this.#lasting.onCopy(copy);
+    };
+    this.connections = new ClientConnections(host, this.#copies, (client) =>
+      this.#lasting.isStreaming(client),
+    );
+    this.#lasting = new LastingSessions(this, {
+      hasConnection: (key) => this.#users.of(key).length > 0,
+      resetIfStale: (client) => this.connections.resetIfStale(client),
+    });
   }
 
   override get copies(): CallTable {
     return this.#copies;
   }
 
+  override get hasSessionsToHandOver(): boolean {
+    return !this.#lasting.isEmpty;
+  }
+
   /** A client has connected. */
   accept(ends: ConnectionEnds, connections: RtspConnections): RtspSession {
-    const session = new RtspSession(this, ends.client, {
+    const { client } = ends;
+    const reset = (): void => {
+      if (!this.#lasting.isStreaming(client)) connections.reset();
+    };
+    const shared = { protocol: this, lasting: this.#lasting, users: this.#users };
+    const session = new RtspSession(shared, client, {
       ...connections,
       close: () => {
-        this.#sessions.delete(session.id);
-        this.connections.onClosed(ends.client);
+        silenceTimer.cancel();
+        this.#resets.delete(reset);
+        this.connections.onClosed(client);
         connections.close();
       },
     });
-    this.#sessions.set(session.id, session);
+    this.#resets.add(reset);
     this.connections.onOpen(ends);
-    this.host.setTimer(silentReturnMs, () => {
-      if (session.isUnused && this.connections.hasStale(ends.client.host)) connections.reset();
+    const silenceTimer = this.host.setTimer(silentReturnMs, () => {
+      if (
+        session.isUnused &&
+        this.connections.hasStale(client.host) &&
+        !this.#lasting.hasClientAt(client.host)
+      )
+        connections.reset();
     });
     return session;
   }
 
-  protected endOrphan({ id }: Call): void {
-    this.#sessions.get(id)?.onServerClosed('server-lost');
+  override onActive(): void {
+    super.onActive();
+    this.#lasting.onActive(this.#copies.live().filter((copy) => !isConnectionEntry(copy)));
+  }
+
+  /** This dispatcher is about to close all connections. Some clients would take a normal end for a pause, and wait. */
+  resetConnections(hasPartner: boolean): void {
+    if (!hasPartner) this.#lasting.endAll('closed');
+    for (const reset of this.#resets) reset();
+  }
+
+  protected endOrphan(call: Call): void {
+    const key = callKey(call);
+    if (isLasting(call)) this.calls.remove(key, 'server-lost');
+    for (const session of this.#users.of(key)) session.onServerClosed('server-lost');
   }
 }

@@ -25,6 +25,20 @@ export function pathOf(request: TextMessage): string {
   return unescaped(path).replace(/\/$/, '');
 }
 
+/** A server that says more keeps the ports of a vanished viewer no longer than this. */
+const maxTimeoutSeconds = 3_600;
+
+/** The Session header (RFC 2326 section 12.37); undefined without one. */
+export function sessionIn({
+  headers,
+}: TextMessage): { readonly id: string; readonly timeoutMs: number | undefined } | undefined {
+  const value = headers.find(([name]) => name.toLowerCase() === 'session')?.[1] ?? '';
+  const id = /^[^;\s]{1,256}/.exec(value)?.[0];
+  const seconds = Number(/;\s*timeout\s*=\s*(\d+)/i.exec(value)?.[1]);
+  const timeoutMs = seconds > 0 ? 1_000 * Math.min(seconds, maxTimeoutSeconds) : undefined;
+  return id === undefined ? undefined : { id, timeoutMs };
+}
+
 /** `host:port` of a URL; undefined if it names none. */
 export function authorityOf(url: string): string | undefined {
   return /^rtspu?:\/\/(?:[^/@]*@)?([^/@]+)/i.exec(url)?.[1];

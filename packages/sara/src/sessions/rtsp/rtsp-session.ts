@@ -1,7 +1,7 @@
 import type { RefusalReason } from '../../admission/admission-control.ts';
 import { addressText, isSameAddress } from '../address.ts';
 import type { Address } from '../address.ts';
-import { plainSession } from '../call.ts';
+import { callKey, plainSession } from '../call.ts';
 import type { Call, EndReason, Side, SipServer } from '../call.ts';
 import { MessageReader } from '../message-reader.ts';
 import type { Part } from '../message-reader.ts';
@@ -9,6 +9,9 @@ import { hostFor } from '../protocol.ts';
 import type { Protocol } from '../protocol.ts';
 import { headerOf, parseMessage, writeMessage } from '../text-message.ts';
 import type { TextMessage } from '../text-message.ts';
+import type { CallUsers } from './call-users.ts';
+import { isLasting, isPath } from './lasting-sessions.ts';
+import type { LastingSessions } from './lasting-sessions.ts';
 import { authorityOf, isAccepted, pathOf, refusalOf, urlOf, withAuthority } from './rtsp-message.ts';
 import { RtspStreams } from './rtsp-streams.ts';
 
@@ -30,13 +33,24 @@ export interface RtspConnections {
   reset(): void;
 }
 
+/** What all connections of a dispatcher share. */
+export interface RtspShared {
+  readonly protocol: Protocol;
+  readonly lasting: LastingSessions;
+  readonly users: CallUsers<RtspSession>;
+}
+
 /** What the connection of a client carries: requests and responses in both directions, and packets of streams between them. */
 export class RtspSession {
   readonly #protocol: Protocol;
+  readonly #lasting: LastingSessions;
+  readonly #users: CallUsers<RtspSession>;
   readonly #client: Address;
   readonly #connections: RtspConnections;
   readonly #fromClient = new MessageReader();
   #fromServer = new MessageReader();
+  /** Of its call in the table; empty while it has none. */
+  #key = '';
   /** While it has a server. */
   #streams: RtspStreams | undefined;
   /** The first request, until a server has answered it. Until then, another server may get it. */
@@ -47,6 +61,8 @@ export class RtspSession {
   #isBound = false;
   /** The ANNOUNCE that waits for its answer. */
   #announce: TextMessage | undefined;
+  /** CSeq of the latest PLAY or RECORD. */
+  #startNumber: string | undefined;
   #isReading = false;
   #hasClientSpoken = false;
   #hasClientEnded = false;
@@ -54,19 +70,16 @@ export class RtspSession {
   /** `host:port` by which the client calls us. */
   #ownName: string;
 
-  constructor(protocol: Protocol, client: Address, connections: RtspConnections) {
+  constructor({ protocol, lasting, users }: RtspShared, client: Address, connections: RtspConnections) {
     this.#protocol = protocol;
+    this.#lasting = lasting;
+    this.#users = users;
     this.#client = client;
     this.#connections = connections;
     this.#ownName = addressText({
       host: hostFor('client', protocol.options),
       port: protocol.options.address.port,
     });
-  }
-
-  /** Identifies it in the table of calls. */
-  get id(): string {
-    return addressText(this.#client);
   }
 
   /** Whether the connection is open, and the client has sent nothing on it. */
@@ -96,7 +109,7 @@ export class RtspSession {
 
   /** The connection to the server has ended, or the server is dead. */
   onServerClosed(reason: EndReason = 'closed'): void {
-    const { server } = this.#protocol.calls.get(this.id) ?? {};
+    const { server } = this.#protocol.calls.get(this.#key) ?? {};
     if (this.#first === undefined || server === undefined) {
       this.end(reason);
       return;
@@ -109,12 +122,21 @@ export class RtspSession {
   end(reason: EndReason = 'closed'): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    this.#protocol.calls.remove(this.id, reason);
+    this.#leaveCall(reason);
     this.#connections.close();
   }
 
+  /** The call ends, unless it is lasting or has another connection. @param reason without it, the call gets no record */
+  #leaveCall(reason?: EndReason): void {
+    const { calls } = this.#protocol;
+    const key = this.#key;
+    this.#key = '';
+    this.#users.delete(key, this);
+    if (!isLasting(calls.get(key)) && this.#users.of(key).length === 0) calls.remove(key, reason);
+  }
+
   #passFrames({ data, frames = 0 }: Part, from: Side): void {
-    this.#protocol.calls.countMedia(this.id, from, frames);
+    this.#protocol.calls.countMedia(this.#key, from, frames);
     if (from === 'client') this.#connections.toServer(data);
     else this.#connections.toClient(data);
   }
@@ -151,7 +173,9 @@ export class RtspSession {
 
   #onClientMessage(data: Uint8Array): void {
     const message = parseMessage(data);
+    const named = message && !this.#isBound ? this.#lasting.find(message, this.#client.host) : undefined;
     if (message === undefined) this.end();
+    else if (named !== undefined) this.#resume(message, named);
     else if (this.#streams === undefined || this.#isAtWrongServer(message)) this.#findServer(message);
     else this.#toServer(message, this.#streams);
   }
@@ -170,14 +194,14 @@ export class RtspSession {
   /** Many players name the path only after OPTIONS. */
   #isAtWrongServer(request: TextMessage): boolean {
     const publisher = this.#isBound ? undefined : this.#publisherOf(request);
-    return publisher !== undefined && !isSameAddress(publisher, this.#protocol.calls.get(this.id)?.server);
+    return publisher !== undefined && !isSameAddress(publisher, this.#protocol.calls.get(this.#key)?.server);
   }
 
   /** @param request the first one that the server gets */
   #findServer(request: TextMessage): void {
     const { host, calls, admission } = this.#protocol;
     this.#first = request;
-    calls.remove(this.id);
+    this.#leaveCall();
     host.findServers((servers) => {
       if (this.#isOver) return;
       const alive = servers.filter(({ elementId }) => !this.#deadServers.has(elementId));
@@ -191,17 +215,37 @@ export class RtspSession {
   }
 
   #begin(request: TextMessage, server: SipServer): void {
+    const { host, calls } = this.#protocol;
+    const first = plainSession(addressText(this.#client), this.#client, server, host.dateMs());
+    // A lasting session may have begun on an earlier connection from the same port.
+    const leg = Math.max(-1, ...calls.legs(first.id).map((other) => other.leg ?? 0)) + 1;
+    const call = leg === 0 ? first : { ...first, leg };
+    calls.put(call);
+    this.#join(request, call);
+  }
+
+  /** Goes on with a session that began on another connection. Its server has admitted it already. */
+  #resume(request: TextMessage, call: Call): void {
+    this.#leaveCall();
+    this.#isBound = true;
+    this.#lasting.move(call, this.#client);
+    this.#join(request, call);
+  }
+
+  #join(request: TextMessage, call: Call): void {
     const { host, calls, options } = this.#protocol;
-    calls.put(plainSession(this.id, this.#client, server, host.dateMs()));
+    this.#key = callKey(call);
     this.#fromServer = new MessageReader();
-    this.#streams = new RtspStreams(calls, this.id, options, () => host.takePorts());
-    this.#connections.connect(server);
+    const shared = this.#users.add(call, this);
+    this.#streams = new RtspStreams(calls, this.#key, options, () => host.takePorts(), shared);
+    this.#connections.connect(call.server);
     this.#toServer(request, this.#streams);
   }
 
   #toServer(message: TextMessage, streams: RtspStreams): void {
     this.#ownName = authorityOf(urlOf(message)) ?? this.#ownName;
     if (message.start.startsWith('ANNOUNCE ')) this.#announce = message;
+    if (/^(?:PLAY|RECORD) /.test(message.start)) this.#startNumber = headerOf(message, 'CSeq');
     if (!this.#isBound && /^(?:ANNOUNCE|SETUP) /.test(message.start)) {
       this.#isBound = true;
       this.#change({ uri: pathOf(message) });
@@ -213,7 +257,7 @@ export class RtspSession {
 
   #onServerMessage(data: Uint8Array): void {
     const message = parseMessage(data);
-    const { server } = this.#protocol.calls.get(this.id) ?? {};
+    const { server, topics = [] } = this.#protocol.calls.get(this.#key) ?? {};
     if (message === undefined || server === undefined) {
       this.end();
       return;
@@ -223,10 +267,17 @@ export class RtspSession {
       headerOf(this.#announce, 'CSeq') === headerOf(message, 'CSeq') &&
       isAccepted(message) === true
     )
-      this.#change({ topics: [pathOf(this.#announce)] });
+      this.#change({ topics: [pathOf(this.#announce), ...topics.filter((topic) => !isPath(topic))] });
     const name = addressText(server);
     const names = server.port === rtspPort ? [name, name.replace(/:554$/, '')] : [name];
     const answer = this.#streams?.answer(message) ?? message;
+    if (isAccepted(message) === true)
+      this.#lasting.onAccepted(
+        this.#key,
+        message,
+        this.#streams?.udpUrls,
+        headerOf(message, 'CSeq') === this.#startNumber,
+      );
     this.#connections.toClient(writeMessage(withAuthority(answer, names, this.#ownName)));
     this.#first = undefined;
     this.#readClient();
@@ -234,7 +285,7 @@ export class RtspSession {
 
   #change(change: Pick<Call, 'topics' | 'uri'>): void {
     const { calls } = this.#protocol;
-    const call = calls.get(this.id);
+    const call = calls.get(this.#key);
     if (call !== undefined) calls.put({ ...call, ...change });
   }
 

@@ -4,6 +4,7 @@ import { hostFor } from '../protocol.ts';
 import type { DispatcherOptions } from '../protocol.ts';
 import { headerOf, withHeader } from '../text-message.ts';
 import type { TextMessage } from '../text-message.ts';
+import type { SharedStreams } from './call-users.ts';
 import { isAccepted, portsIn, urlOf, withHost, withPorts } from './rtsp-message.ts';
 import type { PortPair } from './rtsp-message.ts';
 
@@ -19,14 +20,27 @@ export class RtspStreams {
   readonly #takePorts: () => number | undefined;
   /** What to do with the answers to requests, by CSeq. */
   readonly #onAnswer = new Map<string, (answer: TextMessage) => TextMessage>();
-  /** URLs of the streams, by their first port. */
-  readonly #urls = new Map<number, string>();
+  readonly #shared: SharedStreams;
+  readonly #urls: SharedStreams['urls'];
 
-  constructor(calls: CallTable, id: string, options: DispatcherOptions, takePorts: () => number | undefined) {
+  constructor(
+    calls: CallTable,
+    id: string,
+    options: DispatcherOptions,
+    takePorts: () => number | undefined,
+    shared: SharedStreams,
+  ) {
+    this.#shared = shared;
+    this.#urls = shared.urls;
     this.#calls = calls;
     this.#id = id;
     this.#options = options;
     this.#takePorts = takePorts;
+  }
+
+  /** URLs of the streams, by their first port; undefined if a stream uses the connection. */
+  get udpUrls(): ReadonlyMap<number, string> | undefined {
+    return this.#shared.isInterleaved ? undefined : this.#urls;
   }
 
   /** @returns the request for the server; undefined if there is no port now, or if there are too many streams */
@@ -53,6 +67,8 @@ export class RtspStreams {
   /** @returns the answer for the client */
   answer(message: TextMessage): TextMessage {
     const number = headerOf(message, 'CSeq');
+    if (isAccepted(message) === true && /\/TCP|interleaved/i.test(headerOf(message, 'Transport')))
+      this.#shared.isInterleaved = true;
     const onAnswer = isAccepted(message) === undefined ? undefined : this.#onAnswer.get(number);
     this.#onAnswer.delete(number);
     return onAnswer?.(message) ?? message;
