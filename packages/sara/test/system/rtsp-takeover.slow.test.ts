@@ -1,4 +1,5 @@
 // A client that says nothing must learn that its connection to a dispatcher is over, however the pair has changed its roles.
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CliProcess } from '@rserpool/testkit/cli-process';
 import { whyNoNetworks } from '@rserpool/testkit/lan';
@@ -11,6 +12,7 @@ import { address, read, Site, stateOf, words } from './site.ts';
 
 const release07 = await builtRelease('c7229710');
 const moving = `--rtsp --address ${address} --interface eth0`;
+const options = 'OPTIONS * RTSP/1.0\r\nCSeq: 1\r\n\r\n';
 const server = `require('net').createServer((s) => s.on('error', () => {}).on('data', () => s.write('RTSP/1.0 200 OK\\r\\nCSeq: 1\\r\\n\\r\\n')))
   .listen(554, () => console.log('ready'))`;
 /** It stays after a FIN, as some players do. */
@@ -32,11 +34,7 @@ function output(machine: Machine, ...args: readonly string[]): { shows(text: str
 }
 
 /** Connects, and then stays silent. @returns waits for the reset */
-async function watch(
-  machine: Machine,
-  request = 'OPTIONS * RTSP/1.0\r\nCSeq: 1\r\n\r\n',
-  host = address,
-): Promise<() => Promise<void>> {
+async function watch(machine: Machine, request = options, host = address): Promise<() => Promise<void>> {
   const viewer = output(machine, '-e', client, host, request);
   await viewer.shows('ready');
   return () => viewer.shows('ECONNRESET');
@@ -142,7 +140,7 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'setpriv')))(
         first.ip(...words(`address delete ${address}/32 dev eth0`));
         await active?.event('standby');
         second.ip(...words(`address add ${address}/32 dev eth0`));
-        site.client.ip(...words('neighbour flush all'));
+        for (const neighbour of [site.client, site.server]) neighbour.ip(...words('neighbour flush all'));
         await copiedIsReset();
         const laterIsReset = await watch(site.client);
 
@@ -161,12 +159,19 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'setpriv')))(
       const records = (index: number): string => join(site.folder, `records-${index}`);
       const start = (index: 0 | 1, program?: string): CliProcess =>
         site.startPartner(index, `${moving} --call-records ${records(index)}`, program);
-      const reasons = (index: number): string[] =>
-        site.client.exec('cat', records(index)).match(/(?<="reason":")\w+/g) ?? [];
+      const reasons = (): string[][] =>
+        [0, 1].map((index) => readFileSync(records(index), 'utf8').match(/(?<="reason":")\w+/g) ?? []);
+      /** A whole session, which only the dispatcher that serves may record. */
+      const visit = async (index: 0 | 1): Promise<void> => {
+        const expected = reasons().map((known, at) => (at === index ? [...known, 'closed'] : known));
+        site.client.exec(process.execPath, '-e', `${client} s.on('data', () => s.end());`, address, options);
+        await until(() => expect(reasons()).toEqual(expected));
+      };
       const current = start(0);
       await current.event('active');
       const old = start(1, release07.command);
       await current.event('standby-ready');
+      await visit(0);
       const firstIsReset = await watch(site.client);
       expect(site.machines.map((machine) => stateOf(machine).servers[0]?.talking)).toEqual([1, 0]);
       current.kill('SIGTERM');
@@ -176,13 +181,14 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'setpriv')))(
 
       const restarted = start(0);
       await restarted.event('standby-ready');
+      expect(reasons()[1]).toEqual([]);
+      await visit(1);
       await watch(site.client);
       expect(site.machines.map((machine) => stateOf(machine).servers[0]?.talking)).toEqual([0, 1]);
       old.kill('SIGTERM');
       expect(await restarted.event('active')).toMatchObject({ calls: 0 });
       expect((await old.end()).code).toBe(0);
-      await watch(site.client);
-      expect([reasons(0), reasons(1)]).toEqual([['closed'], ['closed']]);
+      await visit(0);
       expect(old.stderr + restarted.stderr).not.toContain('not understood');
     });
   },
