@@ -5,6 +5,7 @@ import { concatenate, decodeUtf8, encodeUtf8 } from '@rserpool/core/internal';
 import { callVersion, versionWith } from './call-versions.ts';
 import { isHistoryName } from './history-name.ts';
 import { measureJson } from './json-measure.ts';
+import { unpack } from './packed/unpack.ts';
 import { isShortCall, readShortReply, readShortRequest } from './short-heads.ts';
 import { isBuffer, toBuffer } from './value-notes.ts';
 import { decodeText } from './values.ts';
@@ -200,6 +201,8 @@ export interface AnswerDetails {
   readonly effect?: boolean | undefined;
   /** The result is a string, and travels as it is, without JSON. */
   readonly isText?: boolean | undefined;
+  /** The result is in the packed form. */
+  readonly isPacked?: boolean | undefined;
   /** The new name of the session's history. */
   readonly history?: string | undefined;
   /** The server has seen the cancellation of a stream with a `key`, and the history has what it has done so far. */
@@ -407,6 +410,8 @@ function read<Head>(
     const cookie = cookieBytes === 0 ? undefined : data.subarray(end);
     if (bytes === true) {
       const encoded = data.subarray(start, end);
+      if (head['type'] === 'result' && head['isPacked'] === true)
+        return { head, value: unpack(encoded), encoded, cookie };
       // A copy: what the application does with it must not reach a key or a checksum.
       return { head, value: buffer === true ? toBuffer(encoded) : new Uint8Array(encoded), encoded, cookie };
     }

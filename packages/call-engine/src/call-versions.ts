@@ -1,5 +1,5 @@
 /** The newest version of the format. */
-export const callVersion = 5;
+export const callVersion = 6;
 /** The first version that has each of these. */
 export const versionWith = {
   /** Many sessions on a connection, tokens, uploads, given keys, and values beyond JSON. */
@@ -10,4 +10,6 @@ export const versionWith = {
   journals: 4,
   /** Large binary items and parts in messages of their own, and a faster checksum for them. */
   bulk: 5,
+  /** Results in the packed form. */
+  packing: 6,
 } as const;

@@ -23,6 +23,7 @@ export { graceMs } from './server/client-link.ts';
 export type { Journal, JournalCipher } from './server/journal.ts';
 export { KeptState } from './server/kept-state.ts';
 export type { KeyOrder } from './server/key-scheme.ts';
+export { ResultPacker } from './server/result-packer.ts';
 export { isAtPaidCheckpoint, joinResume, repeatsEffects, splitResume } from './server/resume.ts';
 export type { CallKind, CallService, CheckpointEnd, RunningCall, ServedCall } from './server/served-call.ts';
 export { callEndings } from './server/call-ending.ts';

@@ -64,6 +64,7 @@ const answerForms: FieldForms<Answer> = {
   paced: 'json',
   effect: 'json',
   isText: 'json',
+  isPacked: 'json',
   history: 'json',
   cancelled: 'json',
   sorted: 'json',
@@ -82,6 +83,7 @@ export const fitsShortResult = fitCheck<Answer>({
   ...answerForms,
   effect: 'short',
   isText: 'short',
+  isPacked: 'short',
   history: 'short',
   finished: 'short',
 });

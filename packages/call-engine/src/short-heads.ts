@@ -6,6 +6,7 @@ import { allocate, borrowUtf8, decodeUtf8 } from '@rserpool/core/internal';
 import type { Answer, CallHead, CallReply, CallRequest, Received } from './call-messages.ts';
 import { versionWith } from './call-versions.ts';
 import { isHistoryName } from './history-name.ts';
+import { unpack } from './packed/unpack.ts';
 import {
   fitsShortCall,
   fitsShortHeld,
@@ -19,7 +20,7 @@ import type { EncodedValue } from './values.ts';
 /** Version 3 adds the types 3 and 4, and version 4 the rest. */
 const shortType = { call: 1, result: 2, detailedResult: 3, open: 4, journal: 5, held: 6 } as const;
 const flag = { firm: 1, whole: 2, sorted: 4 } as const;
-const resultFlag = { effect: 1, text: 2, finished: 4 } as const;
+const resultFlag = { effect: 1, text: 2, finished: 4, packed: 8 } as const;
 
 /** @returns undefined if the message needs a head in JSON */
 export function shortMessage(
@@ -44,8 +45,9 @@ export function shortMessage(
       .bytes(value)
       .end();
   }
+  if (head.type === 'result' && (typeof value !== 'object' || head.isPacked === true))
+    return shortResult(head, value, cookie);
   if (typeof value === 'object') return undefined;
-  if (head.type === 'result') return shortResult(head, value, cookie);
   if (
     head.type === 'open' &&
     version >= versionWith.checkpoints &&
@@ -71,12 +73,13 @@ export function shortMessage(
 }
 
 /** Only a client of version 3 is told any details. */
-function shortResult(head: Answer, value: string | undefined, cookie?: Uint8Array): Message | undefined {
-  const { id, state, effect, history, isText, finished } = head;
+function shortResult(head: Answer, value: EncodedValue, cookie?: Uint8Array): Message | undefined {
+  const { id, state, effect, history, isText, isPacked, finished } = head;
   if (!fitsShortResult(head)) return undefined;
   const flags =
     (effect === true ? resultFlag.effect : 0) |
     (isText === true ? resultFlag.text : 0) |
+    (isPacked === true ? resultFlag.packed : 0) |
     (finished === true ? resultFlag.finished : 0);
   const isDetailed = flags !== 0 || history !== undefined;
   writer
@@ -126,10 +129,13 @@ class Writer {
   }
 
   /** A long value is copied only once. */
-  end(value = ''): Message {
-    const long = isShortAscii(value) ? undefined : borrowUtf8(value);
-    if (long === undefined) this.text(value);
-    else this.number(long.length);
+  end(value: EncodedValue = ''): Message {
+    if (typeof value === 'string' && isShortAscii(value)) return this.text(value).#message();
+    const long = typeof value === 'string' ? borrowUtf8(value) : value;
+    return this.number(long.length).#message(long);
+  }
+
+  #message(long?: Uint8Array): Message {
     const data = allocate(this.#at + (long?.length ?? 0));
     if (this.#at > 128) data.set(this.#buffer.subarray(0, this.#at));
     else for (let at = 0; at < this.#at; at++) data[at] = this.#buffer[at] ?? 0;
@@ -192,6 +198,13 @@ class Reader {
     const encoded = this.text();
     if (this.#at !== this.#data.length) throw new RangeError('too long');
     return { head, value: encoded === undefined || isText ? encoded : decodeText(encoded), encoded, cookie };
+  }
+
+  /** Reads a packed value, which is last. */
+  receivedPacked<Head>(head: Head, cookie: Uint8Array | undefined): Received<Head> {
+    const encoded = this.#data.subarray(this.#skipPart());
+    if (this.#at !== this.#data.length) throw new RangeError('too long');
+    return { head, value: unpack(encoded), encoded, cookie };
   }
 
   #skipPart(): number {
@@ -281,5 +294,6 @@ export function readShortReply(data: Uint8Array): Received<CallReply> | undefine
   const effect = (flags & resultFlag.effect) !== 0 || undefined;
   const finished = (flags & resultFlag.finished) !== 0 || undefined;
   const head = { type: 'result', id, state, effect, finished, history: reader.history() } as const;
+  if ((flags & resultFlag.packed) !== 0) return reader.receivedPacked(head, reader.bytes());
   return reader.received(head, reader.bytes(), (flags & resultFlag.text) !== 0);
 }

@@ -129,7 +129,9 @@ export function copyRecord(record: object): Record<string, unknown> {
 
 /** Unlike an assignment, it runs no setter, such as that of `__proto__`. */
 export function define(record: object, key: string, value: unknown): void {
-  Object.defineProperty(record, key, { value, writable: true, enumerable: true, configurable: true });
+  // Without a prototype, since a program may have added 'get' or 'set' to Object.prototype.
+  const property = { __proto__: null, value, writable: true, enumerable: true, configurable: true };
+  Object.defineProperty(record, key, property);
 }
 
 function slotAt(root: object, path: Path): Slot {

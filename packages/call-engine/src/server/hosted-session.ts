@@ -190,7 +190,7 @@ export class HostedSession implements HeldSession {
     if (details?.history !== undefined && !this.#joins) {
       this.#owesWhole = true;
       // That cookie may not fit beside a long value, and only a new number makes the client wait for it.
-      if ((value?.length ?? 0) > maxCookieBytes) this.kept?.setOpenCalls({});
+      if (details.isPacked === true || (value?.length ?? 0) > maxCookieBytes) this.kept?.setOpenCalls({});
     }
     const state = this.kept?.number ?? 0;
     const head = details === undefined ? { type, id, state } : { type, id, state, ...details };

@@ -12,7 +12,8 @@ import type { CallInput } from './call-input.ts';
 import { CallWork } from './call-work.ts';
 import { graceMs } from './client-link.ts';
 import type { ClientLink, LinkedCall } from './client-link.ts';
-import { encodeFailure, encodeItem, encodeReply } from './encode-reply.ts';
+import { encodeFailure, encodeItem, encodeResult } from './encode-reply.ts';
+import type { ResultForm } from './encode-reply.ts';
 import type { CallPhase, HostedCall, HostedSession } from './hosted-session.ts';
 import type { Journal } from './journal.ts';
 import type { KeyScheme } from './key-scheme.ts';
@@ -390,15 +391,15 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     this.journal?.flush();
     if (this.#isUndone) this.fail(abortedMidway());
     if (this.#isOver) return;
-    const isText = typeof result === 'string' && this.#link.dialect.takesAsText(result);
     let value: EncodedValue;
+    let form: ResultForm | undefined;
     try {
-      value = isText ? result : encodeReply(this.#link, result, 'result');
+      ({ value, form } = encodeResult(this.#link, this.method, result));
     } catch (thrown) {
       this.fail({ ...notData(thrown), done: 'yes' });
       return;
     }
-    this.#work.commit(true, (failure) => (failure ? this.fail(failure) : this.#end('result', value, isText)));
+    this.#work.commit(true, (failure) => (failure ? this.fail(failure) : this.#end('result', value, form)));
   }
 
   fail(failure: CallFailure, obeysSignal = false): void {
@@ -459,9 +460,9 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
       this.#handler = this.#link.options.service.run(this, state);
   }
 
-  #end(type: 'result' | 'error', value: EncodedValue, isText = false): void {
+  #end(type: 'result' | 'error', value: EncodedValue, form?: ResultForm): void {
     const details = this.#work.finish(type);
-    this.#session.onEnd(this, type, value, isText ? { ...details, isText } : details);
+    this.#session.onEnd(this, type, value, form === undefined ? details : { ...details, ...form });
     const nowMs = this.#link.options.host.nowMs();
     if (!this.#isShed) this.#link.meterOf(this.method)?.onAnswer(this.method, nowMs - this.#readAtMs);
     this.#tally.count('ok', nowMs);

@@ -4,6 +4,7 @@ import type { CallMeta, CallStatus, Departure } from '../call-messages.ts';
 import type { ValueCodec } from '../value-codec.ts';
 import type { Journal } from './journal.ts';
 import type { KeyScheme } from './key-scheme.ts';
+import type { ResultPacker } from './result-packer.ts';
 import type { Continuation } from './stream-position.ts';
 
 /** A call that a handler is running. It ends by `done` or `fail`, perhaps inside {@link CallService.run}. */
@@ -129,6 +130,8 @@ export interface CallService {
   readonly once: ReadonlySet<string>;
   /** Writes results, items, errors and states. Default: `losslessCodec`. */
   readonly codec?: ValueCodec;
+  /** Writes results of plain data faster than the codec. Default: none are packed. */
+  readonly packer?: ResultPacker | undefined;
   /** A handler may take any time after its call was cancelled. Default: it is abandoned after a grace period. */
   readonly waitsForHandlers?: boolean;
   /** A stream that runs again may commit any state, and its inner calls have no places. Default: it is checked. */

@@ -1,3 +1,5 @@
+import { types } from 'node:util';
+import { ResultPacker } from '@rserpool/call-engine';
 import type { CallKind, CallService, RunningCall, ServedCall, ValueCodec } from '@rserpool/call-engine';
 import type { Log } from '@rserpool/pool';
 import { wrongArgument } from '@rserpool/pool/internal';
@@ -26,6 +28,7 @@ export class Handlers implements CallService {
   readonly methodHint: string;
   readonly migrate: CallService['migrate'];
   readonly codec: ValueCodec;
+  readonly packer: ResultPacker | undefined;
   readonly waitsForHandlers: boolean;
   readonly trustsReruns: boolean;
   readonly maxStateBytes: number | undefined;
@@ -103,6 +106,8 @@ export class Handlers implements CallService {
       ancestryOf(target).own.some((owner) => Object.hasOwn(owner, 'save'));
     this.migrate = options.migrate && synchronous(options.migrate);
     this.codec = rules.codec;
+    const { arrayProperties } = rules.codec;
+    this.packer = arrayProperties && new ResultPacker({ types, arrayProperties });
     this.waitsForHandlers = rules.waitsForHandlers;
     this.trustsReruns = rules.trustsReruns;
     this.undoesTimedOutStreams = rules.undoesTimedOutStreams;
