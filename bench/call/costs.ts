@@ -12,16 +12,16 @@ import { installRivals } from './rivals.ts';
 import { systems } from './systems.ts';
 import type { SystemName } from './systems.ts';
 
-/** A system, or one of ours with the library of release 0.6.0, or with today's entry point `rserpool` and its flags. */
-export type Contender = SystemName | `${SystemName} ${'in 0.6' | 'with flags'}`;
-export const releaseArguments = ['--release=8e584990'];
+/** A system, or one of ours with the library of release 0.7.0, or with today's entry point `rserpool` and its flags. */
+export type Contender = SystemName | `${SystemName} ${'in 0.7' | 'with flags'}`;
+export const releaseArguments = ['--release=c7229710'];
 
 const systemOf = (contender: Contender): SystemName =>
-  contender.replace(/ (in 0\.6|with flags)$/, '') as SystemName;
+  contender.replace(/ (in 0\.7|with flags)$/, '') as SystemName;
 
 function libraryArgumentsOf(contender: Contender): readonly string[] {
   if (contender.endsWith(' with flags')) return ['--flags'];
-  return contender.endsWith(' in 0.6') ? releaseArguments : [];
+  return contender.endsWith(' in 0.7') ? releaseArguments : [];
 }
 
 export interface Comparison {
@@ -110,17 +110,24 @@ async function costOfCall(
   return { cpuUs: (1_000 * ((await usedMs()) - beforeMs)) / calls, latencyUs: 1_000 * medianMs };
 }
 
+function ratioOf(cost: readonly number[], baseline: readonly number[]): number {
+  return Number(median(cost.map((each, round) => each / (baseline[round] ?? NaN))).toPrecision(3));
+}
+
 /** @param costs of each system, in each round */
 function figuresOf(names: readonly Contender[], baselines: readonly Contender[], costs: number[][]): object {
   const ofBaselines = costs.filter((_, index) => baselines.some((name) => name === names[index]));
   const [baseline = costs[0] ?? []] = ofBaselines.sort((one, other) => median(one) - median(other));
   const bySystem = (figureOf: (cost: number[]) => number): object =>
     Object.fromEntries(names.map((name, index) => [name, figureOf(costs[index] ?? [])]));
+  const toRelease = names.flatMap((name, index) => {
+    const released = costs[names.findIndex((other) => other === `${name} in 0.7`)];
+    return released === undefined ? [] : [[name, ratioOf(costs[index] ?? [], released)] as const];
+  });
   return {
     microseconds: bySystem((cost) => Math.round(median(cost))),
-    ratio: bySystem((cost) =>
-      Number(median(cost.map((each, round) => each / (baseline[round] ?? NaN))).toPrecision(3)),
-    ),
+    ratio: bySystem((cost) => ratioOf(cost, baseline)),
+    ...(toRelease.length > 0 && { ratioToRelease: Object.fromEntries(toRelease) }),
   };
 }
 

@@ -1,15 +1,16 @@
 // Calls: their CPU time beside other systems, many sessions, and overload.
 //   npm run build && npx tsx bench/call/run.ts [PART...] [--short] [--sessions 1000000]
 // The parts are the comparisons below, and `download`, `upload`, `sessions` and `overload`.
+// `results` shows our three transports beside Moleculer and beside themselves in release 0.7.0, as `ratioToRelease`.
 // `--only REGEXP` chooses the systems of the comparisons, and `--loads REGEXP` their lines, such as 'tiny, 20'.
-// `--against-release` compares each of our systems with itself in release 0.6.0, which is built from git, instead of with the peers.
+// `--against-release` compares each of our systems with itself in release 0.7.0, which is built from git, instead of with the peers.
 // `--against-flags` compares each with itself on the entry point `rserpool`, with `strict`, `unwind` and `strictHooks`.
 // NATS and Redis need Debian's nats-server and redis-server. Except with --short, `web`, `request` and `steps` install their peers with npm
 // and micromamba. Most of those need Node 22.
 import { parseArgs } from 'node:util';
 import { Registrar } from 'rserpool';
 import { compareCosts } from './costs.ts';
-import type { Comparison } from './costs.ts';
+import type { Comparison, Contender } from './costs.ts';
 import { manySessions } from './many-sessions.ts';
 import { overload } from './overload.ts';
 import type { Shape } from './shapes.ts';
@@ -47,7 +48,7 @@ const webRequests = {
 
 interface Part extends Omit<Comparison, 'systems'> {
   readonly ours: readonly SystemName[];
-  readonly peers?: readonly SystemName[];
+  readonly peers?: readonly Contender[];
 }
 
 const comparisons: Record<string, Part> = {
@@ -61,6 +62,24 @@ const comparisons: Record<string, Part> = {
       ...loadsOf('list 2 kB', 20, 1),
       ...loadsOf('list 100 kB', 4, 1),
       ...loadsOf('rows with dates 100 kB', 1),
+      ...loadsOf('orders 100 kB', 1),
+      ...loadsOf('text 500 kB', 1),
+      ...loadsOf('cart of 50', 20, 1),
+    ],
+  },
+  results: {
+    ours: ['default', 'tcp', 'tls'],
+    peers: ['default in 0.7', 'tcp in 0.7', 'tls in 0.7', 'moleculer'],
+    baselines: ['moleculer'],
+    usesTwoHosts: true,
+    loads: [
+      ...loadsOf('tiny', 20, 1),
+      ...loadsOf('list 2 kB', 20, 1),
+      ...loadsOf('list 100 kB', 1),
+      ...loadsOf('list 900 kB', 1),
+      ...loadsOf('rows with dates 100 kB', 1),
+      ...loadsOf('orders 100 kB', 1),
+      ...loadsOf('unpackable 100 kB', 1),
       ...loadsOf('text 500 kB', 1),
       ...loadsOf('cart of 50', 20, 1),
     ],
@@ -129,7 +148,7 @@ for (const [part, { ours, peers = [], ...rest }] of Object.entries(comparisons))
         {
           ...rest,
           loads,
-          systems: [`${name} ${values['against-release'] ? 'in 0.6' : 'with flags'}`, name],
+          systems: [`${name} ${values['against-release'] ? 'in 0.7' : 'with flags'}`, name],
           baselines: [],
         },
         timing,

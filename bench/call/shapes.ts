@@ -23,12 +23,51 @@ const customerRows = (count: number): object[] =>
     updatedAt: new Date(1.8e12 + id * 1_000_003),
   }));
 
+const scattered = (number: number): number => Math.imul(number + 1, 0x9e3779b1) >>> 0;
+const hex = (number: number): string => scattered(number).toString(16).padStart(8, '0');
+const customers = [
+  'Jürgen Müller',
+  'Zoë Lefèvre',
+  '山田 太郎',
+  'Ольга Петрова',
+  'John Smith',
+  'Emily Clark 🎉',
+];
+
+/** Nested, with nulls, dates, decimals, and text beyond ASCII. */
+const orders = (count: number): object[] =>
+  Array.from({ length: count }, (_, id) => ({
+    id: `${hex(id)}-${hex(id + 1)}-${hex(id + 2)}-${hex(id + 3)}`,
+    customer: {
+      name: customers[id % customers.length],
+      email: `user${scattered(id) % 99_991}@example.org`,
+      phone: id % 3 === 0 ? `+49 30 ${scattered(id) % 9_999_999}` : null,
+    },
+    status: ['paid', 'shipped', 'cancelled'][id % 3],
+    total: (scattered(id) % 99_999) / 100,
+    coupon: id % 5 === 0 ? 'SPRING' : null,
+    createdAt: new Date(1.7e12 + scattered(id)),
+    shippedAt: id % 3 === 1 ? new Date(1.71e12 + scattered(id)) : null,
+    lines: Array.from({ length: 1 + (id % 3) }, (_, line) => ({
+      sku: `SKU-${scattered(id + line) % 9_999}`,
+      quantity: 1 + line,
+      price: (scattered(id + line) % 9_999) / 100,
+    })),
+  }));
+
+const text = 'lorem ipsum '.repeat(42_000);
+
+/** Each call gets fresh objects, as from a real handler. */
 const answers = {
-  tiny: 1,
-  'list 2 kB': products(20),
-  'list 100 kB': products(900),
-  'rows with dates 100 kB': customerRows(750),
-  'text 500 kB': 'lorem ipsum '.repeat(42_000),
+  tiny: () => 1,
+  'list 2 kB': () => products(20),
+  'list 100 kB': () => products(900),
+  'list 900 kB': () => products(7_500),
+  'rows with dates 100 kB': () => customerRows(750),
+  'orders 100 kB': () => ({ total: 250, items: orders(250) }),
+  // The worst case: only its last member shows that it cannot be packed.
+  'unpackable 100 kB': () => ({ items: products(900), index: new Map([[1, 2]]) }),
+  'text 500 kB': () => text,
 };
 
 /** The name of an answer, of a state that the call changes, or of what the systems of one part do. */
@@ -74,7 +113,7 @@ export interface Request {
 }
 
 export function answer({ shape, state }: Request): unknown {
-  if (!isState(shape)) return answers[shape as keyof typeof answers];
+  if (!isState(shape)) return answers[shape as keyof typeof answers]();
   change(shape, state);
   return state;
 }
