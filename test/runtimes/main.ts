@@ -5,6 +5,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { bundlePackingChecks } from '../../packages/call-engine/test/packed/bundle.ts';
 
 /** Only ends what hangs. */
 const limitMs = 10 * 60_000;
@@ -12,6 +13,8 @@ const root = join(import.meta.dirname, '../..');
 const project = mkdtempSync(join(tmpdir(), 'rserpool-runtimes-'));
 const modules = join(project, 'node_modules');
 const vitest = join(root, 'node_modules/.bin/vitest');
+const bun = join(modules, '@oven/bun-linux-x64/bin/bun');
+const deno = [join(modules, '@deno/linux-x64-glibc/deno'), 'run', '-A'];
 const env: NodeJS.ProcessEnv = { ...process.env, DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1' };
 process.on('exit', () => rmSync(project, { recursive: true, force: true }));
 
@@ -33,8 +36,17 @@ const checks: Record<string, () => void> = {
     checkUnwinding(['node']);
     checkUnwinding(['node', '--unhandled-rejections=strict']);
   },
-  bun: () => checkRuntime(join(modules, '@oven/bun-linux-x64/bin/bun')),
-  deno: () => checkRuntime(join(modules, '@deno/linux-x64-glibc/deno'), 'run', '-A'),
+  bun: () => checkRuntime(bun),
+  deno: () => checkRuntime(...deno),
+  packing: () => {
+    const program = bundlePackingChecks(project);
+    const nodes = [process.execPath, env['NODE_DEPLOYED'], env['NODE_LTS']].filter(
+      (node) => node !== undefined,
+    );
+    for (const node of nodes) run(project, node, '--expose-gc', program);
+    run(project, ...deno, '--v8-flags=--expose-gc', program);
+    run(project, bun, program);
+  },
 };
 
 cpSync(join(import.meta.dirname, 'project'), project, { recursive: true });

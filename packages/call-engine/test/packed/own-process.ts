@@ -1,0 +1,56 @@
+// Runs the checks of packed results without a test runner, and those that need a process of their own. It must be bundled, and Node and Deno
+// must expose `gc`.
+import assert from 'node:assert/strict';
+import '../../../../test/property-tests.ts';
+import { unpack } from '../../src/packed/unpack.ts';
+import { assertSame, packed } from './both-forms.ts';
+import { sameResults } from './same-results.ts';
+
+function usedBytes(): number {
+  const { Bun } = globalThis as { readonly Bun?: { gc(isFull: boolean): void } };
+  const collect = Bun === undefined ? globalThis.gc : () => Bun.gc(true);
+  assert.ok(collect);
+  for (let round = 0; round < 3; round++) void collect();
+  const { heapUsed, external } = process.memoryUsage();
+  return heapUsed + external;
+}
+
+function keptStringsRetainNoResult(): void {
+  const results = 100;
+  for (const letter of ['a', '€']) {
+    const parts = (index: number) =>
+      [1, 2, 5, 12, 13, 40, 500].map((length) => `${index}`.padEnd(length, letter));
+    // The compiled decoder has to copy too.
+    for (let index = 0; index < 20_000; index++) unpack(packed(parts(index)));
+    const beforeBytes = usedBytes();
+    const kept = Array.from({ length: results }, (_, index) => {
+      const data = packed([
+        letter.repeat(300_000),
+        ...parts(index),
+        { [`key number ${index} of a record`]: 1 },
+      ]);
+      return (unpack(data) as unknown[]).slice(1);
+    });
+    const grownBytes = usedBytes() - beforeBytes;
+    assert.ok(grownBytes < results * 100_000, `${grownBytes} bytes are retained`);
+    assert.deepEqual(kept[7]?.slice(0, -1), parts(7));
+  }
+}
+
+function frozenPrototypesChangeNothing(): void {
+  for (const { prototype } of [Object, Array, Date]) Object.freeze(prototype);
+  assert.ok(
+    assertSame({ make: () => [{ toString: 1, constructor: [new Date(1)], valueOf: undefined, 5: 1 }] }),
+  );
+}
+
+const checks = { ...sameResults, keptStringsRetainNoResult, frozenPrototypesChangeNothing };
+for (const [name, check] of Object.entries(checks)) {
+  try {
+    check();
+  } catch (thrown) {
+    console.error(`${name}:`, thrown);
+    process.exitCode = 1;
+  }
+}
+console.log(`${process.execPath}: ${Object.keys(checks).length} checks of packed results have run`);

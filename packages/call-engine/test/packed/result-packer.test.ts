@@ -1,0 +1,46 @@
+import { types } from 'node:util';
+import { expect, test } from 'vitest';
+import { callMessage, readReply } from '../../src/call-messages.ts';
+import { ResultPacker } from '../../src/server/result-packer.ts';
+import { shortMessage } from '../../src/short-heads.ts';
+
+const rows = Array.from({ length: 20 }, (_, id) => ({ id, at: new Date(id) }));
+const newPacker = () => new ResultPacker({ types, arrayProperties: 'ignore' });
+
+/** How many results go without an attempt, before rows are packed again. */
+function pauseOf(packer: ResultPacker, method: string): number {
+  let results = 0;
+  while (packer.pack(method, rows) === undefined) results++;
+  return results;
+}
+
+test.each([
+  ['cannot be packed', new Map()],
+  ['gains nothing', { ok: true }],
+])('a result that %s pauses only its own method', (_, result) => {
+  const packer = newPacker();
+  packer.pack('odd', result);
+  expect([pauseOf(packer, 'other'), pauseOf(packer, 'odd'), pauseOf(packer, 'odd')]).toEqual([0, 1, 0]);
+});
+
+test('pauses double up to 63 results', () => {
+  const packer = newPacker();
+  const attempts = Array.from({ length: 256 }, (_, index) => index).filter(
+    () => packer.pack('odd', {}) !== undefined,
+  );
+  expect(attempts).toEqual([0, 2, 6, 14, 30, 62, 126, 190, 254]);
+});
+
+test('the pauses of at most 1,024 methods are kept', () => {
+  const packer = newPacker();
+  for (let index = 0; index <= 1_024; index++) packer.pack(`method ${index}`, {});
+  expect([pauseOf(packer, 'method 0'), pauseOf(packer, 'method 1024')]).toEqual([0, 1]);
+});
+
+test('a packed result travels with either form of a head, and with a cookie', () => {
+  const head = { type: 'result', id: 7, state: 2, isPacked: true } as const;
+  const data = newPacker().pack('list', rows);
+  const cookie = Uint8Array.of(1, 2, 3);
+  for (const message of [shortMessage(6, head, data, cookie), callMessage(head, data, cookie)])
+    expect(message && readReply(message)).toMatchObject({ head: { id: 7, state: 2 }, value: rows, cookie });
+});

@@ -1,0 +1,91 @@
+// Checks that no program can tell a packed result from its JSON form. They need no test runner, since test/runtimes runs them in Deno and Bun.
+import assert from 'node:assert/strict';
+import fc from 'fast-check';
+import { unpack, unpackToJsonForm } from '../../src/packed/unpack.ts';
+import { bytesOf, encodeValue, maxValueBytes, textOfValue } from '../../src/values.ts';
+import { assertSame, codecs, packWith, packed } from './both-forms.ts';
+import { mixedTree, plainTree } from './generated-values.ts';
+import { oddPrograms } from './odd-programs.ts';
+
+/** Each run of a property checks this many values. */
+const batchOf = (value: fc.Arbitrary<object>) => fc.array(value, { minLength: 20, maxLength: 20 });
+
+const sizeOf = (value: object): number => bytesOf(textOfValue(value, 'result')).length;
+
+/** Adds a string, so that the JSON form has exactly this size. */
+function padded(value: object, sizeBytes: number): object {
+  return [value, 'x'.repeat(sizeBytes - sizeOf([value, '']))];
+}
+
+function isPacked(value: object): boolean {
+  return codecs.some((codec) => packWith(codec, value) !== undefined);
+}
+
+const listOf = (length: number, itemOf: (index: number) => unknown) =>
+  Array.from({ length }, (_, index) => itemOf(index));
+
+/** Their JSON forms have between half a megabyte and the limit. */
+const largeValues: Record<string, () => object> = {
+  products: () => listOf(14_000, (id) => ({ id, name: `Product "${id}"`, price: id / 4, tags: ['né'] })),
+  dates: () => listOf(7_000, (id) => ({ 'créé\n': new Date(id), list: [undefined] })),
+  'numbers with notes': () => listOf(15_000, (id) => [-id, id % 2 === 0 ? -0 : NaN]),
+  'records without a prototype': () => listOf(25_000, () => Object.create(null)),
+  'empty records': () => listOf(200_000, () => ({})),
+  'small numbers': () => listOf(500_000, () => 0),
+  'a long key': () => ({ ['k'.repeat(1_000_000)]: 1 }),
+  'a repeated long key': () => listOf(1_000, () => ({ ['k'.repeat(1_000)]: 1 })),
+  escapes: () => ['\0'.repeat(170_000)],
+};
+
+export const sameResults: Record<string, () => void> = {
+  'generated values arrive alike, or fail alike'() {
+    const outcomes = new Set<boolean>();
+    fc.assert(
+      fc.property(batchOf(mixedTree), (values) => {
+        for (const value of values) outcomes.add(assertSame({ make: () => value }));
+      }),
+    );
+    assert.equal(outcomes.size, 2);
+  },
+
+  'plain values are packed, and their JSON form can be restored'() {
+    fc.assert(
+      fc.property(batchOf(plainTree), (values) => {
+        for (const value of values.map((each) => ['start', each])) {
+          assert.ok(assertSame({ make: () => value }));
+          assert.equal(unpackToJsonForm(packed(value)), encodeValue(value));
+        }
+      }),
+    );
+  },
+
+  'no generated value is packed if its JSON form is one byte too large'() {
+    fc.assert(
+      fc.property(plainTree, fc.boolean(), (tree, splitsPair) => {
+        assert.ok(!isPacked(padded(splitsPair ? [tree, '\ud83d', '\ude00'] : tree, maxValueBytes + 1)));
+      }),
+    );
+  },
+
+  ...Object.fromEntries(
+    Object.entries(largeValues).map(([name, make]) => [
+      `the size limit is the same for ${name}`,
+      () => {
+        const fitting = padded(make(), maxValueBytes - 8);
+        const data = packed(fitting);
+        assert.ok(textOfValue(unpack(data), 'result') === encodeValue(fitting));
+        assert.ok(!isPacked(padded(make(), maxValueBytes + 1)));
+      },
+    ]),
+  ),
+
+  ...Object.fromEntries(
+    Object.entries(oddPrograms).map(([name, sample]) => [
+      name,
+      () => {
+        const wasPacked = assertSame(sample);
+        if (sample.client !== undefined) assert.ok(wasPacked);
+      },
+    ]),
+  ),
+};
