@@ -54,7 +54,6 @@ export function jsonFormOf(value: unknown): string {
 }
 
 const shortEscapes = new Map(Array.from('"\\\b\f\n\r\t', (unit, index) => [unit, '"\\bfnrt'.charAt(index)]));
-// oxlint-disable-next-line no-control-regex -- JSON escapes these
 const escaped = /["\\\0-\x1f\p{Surrogate}]/gu;
 
 function quoted(text: string): string {

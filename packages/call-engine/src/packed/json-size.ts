@@ -9,7 +9,6 @@ const maxUnitBytes = 6;
 const dateBytes = '"0000-00-00T00:00:00.000Z"'.length;
 const noteSyntaxBytes = '["",[]],'.length;
 const plainKey = /^[ !#-[\]-~]*$/;
-// oxlint-disable-next-line no-control-regex -- JSON escapes these
 const escaped = /["\\\0-\x1f]/;
 const surrogatePair = /[\ud800-\udbff]/g;
 

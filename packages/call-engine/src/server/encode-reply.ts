@@ -20,14 +20,14 @@ export function encodeResult(
   link: ClientLink,
   method: string,
   result: unknown,
-): { readonly value: EncodedValue; readonly form?: ResultForm } {
+): { readonly value: EncodedValue; readonly form: ResultForm | undefined } {
   const { dialect, options } = link;
   if (typeof result === 'string' && dialect.takesAsText(result))
     return { value: result, form: { isText: true } };
   const packed =
     dialect.version >= versionWith.packing ? options.service.packer?.pack(method, result) : undefined;
   if (packed !== undefined) return { value: packed, form: { isPacked: true } };
-  return { value: encodeReply(link, result, 'result') };
+  return { value: encodeReply(link, result, 'result'), form: undefined };
 }
 
 /** Encodes an item of a stream, which must be sent at most once, and must not be kept: its memory may be used again. */

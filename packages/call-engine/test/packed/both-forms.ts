@@ -61,7 +61,7 @@ function send({ make, server = unchanged, client = unchanged }: Case, codec: Val
     const sent = within(
       server,
       events,
-      () => (packs && packWith(codec, value)) || (codec.encode(value, 'result') as string),
+      () => (packs ? packWith(codec, value) : undefined) ?? (codec.encode(value, 'result') as string),
     );
     const received = within(client, events, () =>
       typeof sent === 'string' ? decodeText(sent) : unpack(sent),

@@ -134,8 +134,10 @@ function replacing(
     const before = Object.getOwnPropertyDescriptor(owner, key);
     const restored = before && withPrototype(before, null);
     Object.defineProperty(owner, key, { ...propertyOf(events), configurable: true });
-    return () =>
-      void (restored ? Object.defineProperty(owner, key, restored) : Reflect.deleteProperty(owner, key));
+    return () => {
+      if (restored === undefined) Reflect.deleteProperty(owner, key);
+      else Object.defineProperty(owner, key, restored);
+    };
   };
 }
 
@@ -166,6 +168,7 @@ const settings: Record<string, Setting> = {
   getUTCHours: wrapping(Date.prototype, 'getUTCHours', (hours: number) => hours + 1),
   getTime: wrapping(Date.prototype, 'getTime', () => 0),
   'a tag for dates': replacing(Date.prototype, Symbol.toStringTag, () => ({ value: 'Instant' })),
+  'Object.keys': wrapping(Object, 'keys', (keys: string[]) => keys.toSorted()),
   'JSON.stringify': wrapping(JSON, 'stringify', (text: string) => text.replace('row', 'line')),
   'JSON.parse': wrapping(JSON, 'parse', (value: unknown[]) =>
     Array.isArray(value[0]) ? value : [...value, 1],
@@ -200,7 +203,7 @@ export const oddPrograms: Record<string, Case> = {
     ]),
   ),
   ...Object.fromEntries(
-    Object.entries(settings).flatMap(([name, setting]) => [
+    Object.entries(settings).flatMap(([name, setting]): [string, Case][] => [
       [`a server with ${name}`, { make: longRows, server: setting }],
       [`a client with ${name}`, { make: longRows, client: setting }],
     ]),

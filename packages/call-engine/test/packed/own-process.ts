@@ -10,7 +10,7 @@ function usedBytes(): number {
   const { Bun } = globalThis as { readonly Bun?: { gc(isFull: boolean): void } };
   const collect = Bun === undefined ? globalThis.gc : () => Bun.gc(true);
   assert.ok(collect);
-  for (let round = 0; round < 3; round++) void collect();
+  for (let round = 0; round < 3; round++) collect();
   const { heapUsed, external } = process.memoryUsage();
   return heapUsed + external;
 }

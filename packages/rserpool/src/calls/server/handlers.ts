@@ -100,14 +100,10 @@ export class Handlers implements CallService {
     this.once = new Set(once);
     this.methods = [...methods.keys()];
     this.methodHint = rules.methodHint;
-    this.hidesSave =
-      Session !== undefined &&
-      !methods.has('save') &&
-      ancestryOf(target).own.some((owner) => Object.hasOwn(owner, 'save'));
+    this.hidesSave = Session !== undefined && !methods.has('save') && definesSave(target);
     this.migrate = options.migrate && synchronous(options.migrate);
     this.codec = rules.codec;
-    const { arrayProperties } = rules.codec;
-    this.packer = arrayProperties && new ResultPacker({ types, arrayProperties });
+    this.packer = packerFor(rules.codec);
     this.waitsForHandlers = rules.waitsForHandlers;
     this.trustsReruns = rules.trustsReruns;
     this.undoesTimedOutStreams = rules.undoesTimedOutStreams;
@@ -181,4 +177,12 @@ function synchronous(migrate: (state: never, stored: never) => unknown): CallSer
       "'migrate' must not be async. Update the state synchronously, and do any I/O in a handler.",
     );
   };
+}
+
+function definesSave(target: object): boolean {
+  return ancestryOf(target).own.some((owner) => Object.hasOwn(owner, 'save'));
+}
+
+function packerFor({ arrayProperties }: ValueCodec): ResultPacker | undefined {
+  return arrayProperties === undefined ? undefined : new ResultPacker({ types, arrayProperties });
 }

@@ -36,7 +36,8 @@ const hasOriginalParse = checkOfMethod(JSON, 'parse');
 const hasOriginalDate = checkOfMethod(globalThis, 'Date');
 const originalJson = JSON;
 
-const arrayChecks = [
+const containerChecks = [
+  checkOfMethod(Object, 'keys'),
   checkOfMethod(Array.prototype, 'constructor', 'Array'),
   checkOfMethod(Array.prototype, 'slice'),
 ];
@@ -60,7 +61,7 @@ export function writesPlainJson(): boolean {
     hasOriginalStringify() &&
     Object.getPrototypeOf(Array.prototype) === Object.prototype &&
     !('toJSON' in Array.prototype) &&
-    arrayChecks.every(holds)
+    containerChecks.every(holds)
   );
 }
 
