@@ -7,8 +7,10 @@ import { versions } from './versions.ts';
 
 type Library = typeof today;
 
+/** The first release has no calls. */
+const withCalls = releases.slice(1);
 const libraries = new Map<string, Library>();
-for (const release of releases)
+for (const release of withCalls)
   libraries.set(
     release,
     (await import(pathToFileURL((await builtRelease(release)).library).href)) as Library,
@@ -62,7 +64,7 @@ async function outcomesOf(client: Library, server: Library) {
   return { rows: await pool.rows(), withGetter: await pool.withGetter(), code, message };
 }
 
-describe.each(releases)('with release %s', (release) => {
+describe.each(withCalls)('with release %s', (release) => {
   const old = libraries.get(release) ?? expect.unreachable();
 
   test.each([
