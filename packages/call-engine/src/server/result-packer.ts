@@ -1,8 +1,8 @@
 import { pack } from '../packed/pack.ts';
 import type { PackOptions } from '../packed/pack.ts';
 
-/** An attempt in vain costs up to half of a result's JSON form, so this bounds the loss at about 1 %. */
-const maxPauseResults = 63;
+/** An attempt in vain costs about as much as a result's JSON form, and more while V8 has not compiled the packer. This keeps the loss near 1 %. */
+const maxPauseResults = 255;
 const maxPausedMethods = 1_024;
 
 interface Pause {

@@ -23,12 +23,12 @@ test.each([
   expect([pauseOf(packer, 'other'), pauseOf(packer, 'odd'), pauseOf(packer, 'odd')]).toEqual([0, 1, 0]);
 });
 
-test('pauses double up to 63 results', () => {
+test('pauses double up to 255 results', () => {
   const packer = newPacker();
-  const attempts = Array.from({ length: 256 }, (_, index) => index).filter(
+  const attempts = Array.from({ length: 800 }, (_, index) => index).filter(
     () => packer.pack('odd', {}) !== undefined,
   );
-  expect(attempts).toEqual([0, 2, 6, 14, 30, 62, 126, 190, 254]);
+  expect(attempts).toEqual([0, 2, 6, 14, 30, 62, 126, 254, 510, 766]);
 });
 
 test('the pauses of at most 1,024 methods are kept', () => {
