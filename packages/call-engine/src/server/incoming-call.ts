@@ -406,8 +406,9 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     this.journal?.flush();
     if (this.#isOver) return;
     const value = encodeFailure(this.#link, { ...failure, done: this.#work.doneAfter(failure) });
-    const isCancellation = obeysSignal && this.#tally.outcome === 'cancelled';
-    if (!this.#isShed && !isCancellation) this.#link.meterOf(this.method)?.onError(this.method, failure.code);
+    const cause = obeysSignal ? this.#tally.outcome : undefined;
+    const code = cause === 'timeout' ? cause : failure.code;
+    if (!this.#isShed && cause !== 'cancelled') this.#link.meterOf(this.method)?.onError(this.method, code);
     this.#tally.count(endingOf(failure));
     this.#end('error', value);
   }

@@ -20,9 +20,6 @@ import type { ElementContext } from './element-context.ts';
 import { rsplibReregistrationIntervalMs } from './pool-element-options.ts';
 import { CauseCode } from '@rserpool/wire';
 
-/** A report costs a registration, so the number of sessions must change by more than this share. */
-const sessionNewsShare = 0.05;
-
 /**
  * Registration and re-registration (RFC 5352 section 3.1). The element registers with every new home registrar,
  * whenever T4-reregistration expires, and soon after its policy has changed. While a request has no answer, it is
@@ -35,9 +32,6 @@ export class Registration {
   readonly #context: ElementContext;
   #policy: Policy;
   #description: ElementDescription | undefined;
-  /** Is added to the description, from the first session on. */
-  #sessionCount: number | undefined;
-  #sentSessionCount = 0;
   /** Where users connect to, perhaps with wildcards. */
   #listenTransport: Transport;
   #userTransport: Transport;
@@ -57,8 +51,8 @@ export class Registration {
   #policyChanged = false;
   /** The home registrar would select the element although it is drained. */
   #homeSelectsDrained = false;
-  /** What the last request was. A 'report' is a re-registration that only brings a new number of sessions. */
-  #lastRequest: 'registration' | 'report' | 'withdrawal' = 'registration';
+  /** Whether the last request was a withdrawal. */
+  #sentWithdrawal = false;
   /** The home registrar has answered a withdrawal, and nothing else was sent since. */
   #isOut = false;
   /** Number of consecutive failures. */
@@ -97,10 +91,6 @@ export class Registration {
   /** Whether a deregistration response would be the answer to the last request. */
   get awaitsWithdrawal(): boolean {
     return this.#phase === 'requested' && this.#sentWithdrawal;
-  }
-
-  get #sentWithdrawal(): boolean {
-    return this.#lastRequest === 'withdrawal';
   }
 
   get rejected(): boolean {
@@ -188,20 +178,6 @@ export class Registration {
     if (this.#phase === 'retrying' && this.#mustWithdraw()) this.#send();
   }
 
-  /**
-   * Call it regularly. It registers only if the number has changed enough, nothing else is due, and no selection can change by that.
-   * Otherwise the number goes with the next registration.
-   */
-  reportSessions(count: number): void {
-    const { host, settings } = this.#context;
-    if (count > 0 || this.#sessionCount !== undefined) this.#sessionCount = count;
-    const isNews = Math.abs(count - this.#sentSessionCount) > sessionNewsShare * this.#sentSessionCount;
-    const isIdle = this.#phase === 'resting' && this.#registered && this.#updateTimer === undefined;
-    const maySend = host.nowMs() >= this.#lastSentMs + settings.minimumReregistrationIntervalMs;
-    const isHarmless = !this.#isRsplib() && !reactsToReregistration(this.#policy);
-    if (isNews && isIdle && maySend && isHarmless) this.#send('report');
-  }
-
   /** The home registrar skips descriptions, as RSPLIB and release 0.1 do. */
   onHomeSelectsDrained(): void {
     if (this.isWithdrawn || !this.isOutOfService || this.#phase === 'stopped') return;
@@ -231,18 +207,18 @@ export class Registration {
     this.#phase = 'resting';
     this.#registered = true;
     this.#grantedTransport = this.#userTransport;
-    if (this.#lastRequest !== 'report') this.#grantedAtMs = host.nowMs(); // T4 keeps its cycle
+    this.#grantedAtMs = host.nowMs();
     this.#isDisputed = false;
     this.#isRejectionReported = false;
     this.#retryAtMs = -Infinity;
     this.#failedAttempts = 0;
     this.#rest();
     hunt.homeServed();
-    const [wasOut, isOut, request] = [this.#isOut, this.#sentWithdrawal, this.#lastRequest];
+    const [wasOut, isOut] = [this.#isOut, this.#sentWithdrawal];
     this.#isOut = isOut;
     if (this.#policyChanged) this.#sendSoon();
-    if (request === 'registration') emit({ type: 'registered', elementId, causes });
-    else if (isOut && !wasOut) emit({ type: 'deregistered' });
+    if (!isOut) emit({ type: 'registered', elementId, causes });
+    else if (!wasOut) emit({ type: 'deregistered' });
   }
 
   /** The home registrar has ended the registration because it expired (RFC 5352 section 3.2). */
@@ -253,7 +229,7 @@ export class Registration {
     if (!this.#sentWithdrawal) this.#context.emit({ type: 'expired', causes });
   }
 
-  #send(request: 'registration' | 'report' = 'registration'): void {
+  #send(): void {
     const { host, hunt, settings, elementId } = this.#context;
     this.#updateTimer?.cancel();
     this.#updateTimer = undefined;
@@ -262,7 +238,6 @@ export class Registration {
     this.#policyChanged = false;
     this.#requestedElementId = elementId;
     this.#lastSentMs = host.nowMs();
-    this.#sentSessionCount = this.#sessionCount ?? 0;
     this.#userTransport = this.#reachableUserTransport();
     this.#awaitResponse();
     const element: PoolElementParameter = {
@@ -272,23 +247,17 @@ export class Registration {
       userTransport: this.#userTransport,
       policy: this.#policy,
       ...this.#asapTransport(),
-      ...this.#descriptionField(),
+      ...(this.#description && { description: this.#description }),
     };
     const { poolHandle } = settings;
     const scope = settings.scope !== undefined && { scope: settings.scope };
-    this.#lastRequest = this.isWithdrawn ? 'withdrawal' : request;
+    this.#sentWithdrawal = this.isWithdrawn;
     this.#isOut &&= this.#sentWithdrawal;
     hunt.home.send(
       this.#sentWithdrawal
         ? { type: 'deregistration', poolHandle, elementId, element, ...scope }
         : { type: 'registration', poolHandle, element, wantsRegistrars: true, ...scope },
     );
-  }
-
-  #descriptionField(): Pick<PoolElementParameter, 'description'> {
-    const [description, sessions] = [this.#description, this.#sessionCount];
-    if (description === undefined) return {};
-    return { description: sessions === undefined ? description : { ...description, sessions } };
   }
 
   /** A withdrawal does not wait for the pauses that spare registrars. */
@@ -432,11 +401,6 @@ export class Registration {
     this.#timer?.cancel();
     this.#timer = this.#context.host.setTimer(delayMs, onExpiry);
   }
-}
-
-/** A re-registration resets the degradation counter (RFC 5356 section 5.2.2), and a custom policy may do anything. */
-function reactsToReregistration(policy: Policy): boolean {
-  return policy.name === 'other' || policy.name.includes('degradation');
 }
 
 function sameAddresses(one: Transport, other: Transport): boolean {

@@ -1,11 +1,8 @@
-import { clearInterval, onAbort, setInterval } from '@rserpool/transport';
 import type { ElementDescription } from '@rserpool/wire';
-import type { MetricRegistry } from '../http/metric-registry.ts';
+import type { OnProbes } from '../http/element-probes.ts';
 import type { ElementService } from './element-service.ts';
 import type { PolicyUpdates } from './policy-updates.ts';
 import type { PoolElement } from './pool-element.ts';
-import type { Registration } from './registration.ts';
-import type { SessionMetrics } from './session-metrics.ts';
 
 /**
  * A protocol that runs on top of a pool element, and carries many sessions or calls on each connection. RPC is one. The element cannot see
@@ -22,8 +19,7 @@ export interface ProtocolLayer {
   readonly lastingWork: ReadonlySet<Promise<unknown>>;
   /** Gets the new keys of a credential. A listener would not do, since the application can remove it. */
   readonly onStateKey: (text: string) => void;
-  /** The server is to have probes, and does not listen yet. The layer adds its metrics. */
-  onProbes(registry: MetricRegistry, element: PoolElement, sessions: SessionMetrics): void;
+  readonly onProbes: OnProbes;
   /** A registrar has accepted the element. */
   onJoined(element: PoolElement, reports: LayerReports): void;
 }
@@ -34,26 +30,18 @@ export interface LayerReports {
   figures(figures: Partial<ElementDescription>): void;
   /** Lets the other servers of the pool compare their number of sessions. */
   sessions(count: number): void;
-  /** Shows operators the number of sessions, without any effect on the selection of servers. */
-  sessionsForOperators(count: number): void;
   /** Makes a `policyModule` report again, because `countForPolicy` has changed. */
   countChanged(): void;
 }
 
-export function reportsTo(
-  service: ElementService,
-  registration: Registration,
-  updates: PolicyUpdates | undefined,
-): LayerReports {
+export function reportsTo(service: ElementService, updates: PolicyUpdates | undefined): LayerReports {
   return {
     figures: (figures) => service.measured(figures),
     sessions: (count) => service.holds(count),
-    sessionsForOperators: (count) => registration.reportSessions(count),
     countChanged: () => updates?.schedule(),
   };
 }
 
-const sessionReportIntervalMs = 2_000;
 const ignore = (): void => undefined;
 
 /** The message API itself, in which each connection is one session. */
@@ -63,15 +51,6 @@ export const plainSessions: ProtocolLayer = {
   isBusy: () => false,
   lastingWork: new Set(),
   onStateKey: ignore,
-  onProbes: (registry, { sessions }, metrics) =>
-    metrics.addMessageMetricsTo(registry, () =>
-      [...sessions].flatMap(({ commitBacklog }) => commitBacklog ?? []),
-    ),
-  onJoined({ sessions, signal }, reports) {
-    const timer = setInterval(
-      () => reports.sessionsForOperators(sessions.size),
-      sessionReportIntervalMs,
-    ).unref();
-    onAbort(signal, () => clearInterval(timer));
-  },
+  onProbes: ignore,
+  onJoined: ignore,
 };

@@ -268,7 +268,11 @@ export class HandlerRun {
   #obeysSignal(thrown: unknown): boolean {
     try {
       const isError = types.isNativeError(thrown) || thrown instanceof Error; // Node 20's DOMException is not native
-      return isError && thrown.name === 'AbortError' && this.#call.signal.aborted;
+      const isAbort =
+        thrown instanceof CallError
+          ? thrown.code === ErrorCode.aborted
+          : isError && thrown.name === 'AbortError';
+      return isAbort && this.#call.signal.aborted;
     } catch {
       return false; // its name is a getter that throws
     }

@@ -213,6 +213,12 @@ test('a call that is left unfinished twice counts once, and so does its recovery
 test.each([
   ['the AbortError of on()', 0, (signal: AbortSignal) => on(new EventEmitter(), 'never', { signal }).next()],
   ['throwIfAborted', 0, (signal: AbortSignal) => once(signal, 'abort').then(() => signal.throwIfAborted())],
+  [
+    'an aborted inner call',
+    0,
+    (signal: AbortSignal) =>
+      once(signal, 'abort').then(() => Promise.reject(new CallError('aborted', 'inner'))),
+  ],
   ['a bug', 1, (signal: AbortSignal) => once(signal, 'abort').then(() => Promise.reject(new Error('a bug')))],
 ])(
   'a subscription that ends with %s after its reader has left counts %i errors',
@@ -232,7 +238,9 @@ test.each([
     await until(async () =>
       expect(await valuesOf(server)).toMatchObject({ 'call_duration_seconds_count method="events"': 1 }),
     );
-    expect(await valuesOf(server)).toMatchObject({
+    const values = await valuesOf(server);
+    expect(values).not.toHaveProperty(['call_errors_total method="events",code="aborted"']);
+    expect(values).toMatchObject({
       'call_outcomes_total method="events",outcome="cancelled"': 1,
       'call_errors_total method="events",code="failed"': errorCount,
     });
