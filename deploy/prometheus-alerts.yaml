@@ -204,6 +204,18 @@ groups:
       - record: method:rserpool_declined:increase5m
         expr: sum by (pool, server, method) (increase(rserpool_server_call_outcomes_total{outcome="declined"}[5m]))
 
+      # A session has had no commit for a minute; if your messages take longer, write more. Or its client has given up, which by default
+      # takes 30 s. Or clients keep leaving sooner, and the server commits nothing at all.
+      - record: server:rserpool_commit_stall:seconds
+        expr: >-
+          max by (pool, server) (
+            rserpool_server_uncommitted_age_seconds{session="open"} > 60
+            or rserpool_server_uncommitted_age_seconds{session="ended"} > 25
+            or rserpool_server_uncommitted_age_seconds{session="ended"}
+              and min_over_time(rserpool_server_uncommitted_age_seconds{session="ended"}[90s]) > 0
+              and ignoring (session) increase(rserpool_server_commits_total[90s]) == 0
+          )
+
       - alert: CallsFail
         expr: outcome:rserpool_calls:share{outcome="failed"} > 0.05
         for: 15s
@@ -306,7 +318,7 @@ groups:
         expr: >-
           (
             increase(rserpool_server_refused_states_total{reason!="expired"}[10m]) > 0
-            or (rserpool_server_refused_states_total{reason!="expired"} > 0 unless rserpool_server_refused_states_total offset 10m)
+            or (rserpool_server_refused_states_total{reason!="expired"} > 0 unless last_over_time(rserpool_server_refused_states_total[1d] offset 10m))
           ) * on (pool, server) group_left (host) server:rserpool_host:info
         labels: { severity: warning }
         annotations:
@@ -317,16 +329,15 @@ groups:
         expr: >-
           (
             increase(rserpool_server_exceptions_total[10m]) > 0
-            or (rserpool_server_exceptions_total > 0 unless rserpool_server_exceptions_total offset 10m)
+            or (rserpool_server_exceptions_total > 0 unless last_over_time(rserpool_server_exceptions_total[1d] offset 10m))
           ) * on (pool, server) group_left (host) server:rserpool_host:info
         labels: { severity: warning }
         annotations:
           summary: In the pool {{ $labels.pool }}, exceptions end sessions at the server {{ $labels.server }} on {{ $labels.host }}
           runbook_url: docs/operations/troubleshooting.md#messages-are-not-committed
 
-      # By default, a client waits 30 s for a commit. If you raise its commitTimeoutMs, raise this time too.
       - alert: CommitsStall
-        expr: (rserpool_server_uncommitted_age_seconds > 25) * on (pool, server) group_left (host) server:rserpool_host:info
+        expr: server:rserpool_commit_stall:seconds * on (pool, server) group_left (host) server:rserpool_host:info
         labels: { severity: warning }
         annotations:
           summary: In the pool {{ $labels.pool }}, a session has had no commit for {{ $value | humanizeDuration }} at the server {{ $labels.server }} on {{ $labels.host }}
@@ -339,7 +350,7 @@ groups:
           unless on (pool, server) (
             increase(rserpool_server_exceptions_total[3m]) > 0
             or (rserpool_server_exceptions_total > 0 unless rserpool_server_exceptions_total offset 3m)
-            or max_over_time(rserpool_server_uncommitted_age_seconds[2m]) > 25
+            or max_over_time(server:rserpool_commit_stall:seconds[2m])
           )
         for: 30s
         labels: { severity: warning }

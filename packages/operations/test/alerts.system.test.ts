@@ -52,6 +52,7 @@ const membership = ({ connected = '1x20', registered = '1x20', ready = '1x20' })
 const partnerOf = (instance: string, address = '10.9.0.100:5060'): string =>
   `rserpool_sara_partner_connected{instance="${instance}",address="${address}"}`;
 const refusedStates = (reason: string) => ofServer('refused_states_total', '0x2', `reason="${reason}"`);
+const commitWait = (session: string) => ofServer('uncommitted_age_seconds', '0x2', `session="${session}"`);
 const lost = 'removals_total{reason="keep-alive-unanswered"}';
 const clientExpiry = 'client_certificate_expiry_timestamp_seconds{identity="client",address="10.0.0.9"}';
 const [many, few] = ['0+1000x20', '0+2x20'];
@@ -151,8 +152,14 @@ const situations: readonly (readonly [
   [undefined, { [refusedStates('unknown-key')]: '30x20' }],
   [undefined, { [refusedStates('expired')]: '0+5x20' }],
   ['ServeThrows', { [ofServer('exceptions_total', '0x2')]: '0x15 1x5' }],
-  ['CommitsStall', { [ofServer('uncommitted_age_seconds', '0x2')]: '0x19 30' }],
-  [undefined, { [ofServer('uncommitted_age_seconds', '0x2')]: '10x20' }],
+  [undefined, { [ofServer('exceptions_total', '0x2')]: '1x9 stale 1x9' }],
+  [undefined, { [refusedStates('unknown-key')]: '1x9 stale 1x9' }],
+  ['CommitsStall', { [commitWait('open')]: '0x18 30 90' }],
+  ['CommitsStall', { [commitWait('ended')]: '0x19 30' }],
+  [undefined, { [commitWait('open')]: '40x20' }],
+  ['CommitsStall', { [commitWait('ended')]: '0x15 5x5', [ofServer('commits_total', '0x2')]: '7x20' }],
+  [undefined, { [commitWait('ended')]: '0x15 5x5', [ofServer('commits_total', '0x2')]: many }],
+  [undefined, { [commitWait('ended')]: '0x19 5', [ofServer('commits_total', '0x2')]: '7x20' }],
   ['ProxyStale', { 'rserpool_gateway_stale{pool="orders"}': '0x15 1x5' }],
 ];
 

@@ -1,5 +1,5 @@
 import type { Host, StateRefusal } from '@rserpool/core';
-import type { MetricRegistry } from '../http/metric-registry.ts';
+import type { MetricRegistry, Sample } from '../http/metric-registry.ts';
 import { ReasonCounts } from '../http/reason-counts.ts';
 
 /** Only RPC has 'unusable', if a constructor or `migrate` throws on the state, and 'journal', for the steps of a call. @internal */
@@ -79,14 +79,18 @@ export class SessionMetrics {
     registry.add(
       'gauge',
       'uncommitted_age_seconds',
-      'The longest time for which a session has had messages but no commit, including sessions that ended in the last minute; only with the message API',
-      () => this.#longestWaitMs(backlogs()) / 1_000,
+      'The longest wait for a commit, by session: among the open ones, and among those that ended in the last minute without it; only with the message API',
+      () => this.#longestWaits(backlogs()),
     );
   }
 
-  #longestWaitMs(backlogs: readonly CommitBacklog[]): number {
+  #longestWaits(backlogs: readonly CommitBacklog[]): Sample[] {
     const nowMs = this.#host.nowMs();
-    return backlogs.reduce((most, { sinceMs }) => Math.max(most, nowMs - sinceMs), this.#endedWaitMs(nowMs));
+    const openWaitMs = backlogs.reduce((most, { sinceMs }) => Math.max(most, nowMs - sinceMs), 0);
+    return [
+      [{ session: 'open' }, openWaitMs / 1_000],
+      [{ session: 'ended' }, this.#endedWaitMs(nowMs) / 1_000],
+    ];
   }
 
   #endedWaitMs(nowMs: number): number {
