@@ -64,9 +64,9 @@ test('a refused certificate is logged with its address, and counted', async () =
     ]),
   );
   expect(log).toHaveBeenCalledWith('warn', 'connection refused', {
-    text: expect.stringContaining('not from a trusted authority'),
+    text: expect.stringContaining('not from a trusted authority') as unknown,
     address: '127.0.0.1',
-    port: expect.any(Number),
+    port: expect.any(Number) as unknown,
   });
 });
 

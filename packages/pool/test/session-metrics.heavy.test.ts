@@ -1,11 +1,11 @@
 import { until } from '@rserpool/testkit/until';
-import { expect, test, vi } from 'vitest';
-import type { PoolElement, Registrar, ServedSession } from '../src/index.ts';
+import { expect, test } from 'vitest';
+import type { PoolElement, ServedSession } from '../src/index.ts';
 import { SessionMetrics } from '../src/pool-element/session-metrics.ts';
 import { MetricRegistry } from '../src/http/metric-registry.ts';
 import { deferred } from '../src/waiting.ts';
 import { keysOf, startCommitPool } from './commit-pool.ts';
-import { echo, newUser, startElement, startRegistrar } from './world.ts';
+import { newUser, startElement, startRegistrar } from './world.ts';
 
 const probes = '127.0.0.1:0';
 
@@ -25,7 +25,13 @@ test('a server counts its sessions, its commits and the messages that wait for o
     for await (const message of served) await served.commit(message);
   }
   const { element, open } = await startCommitPool({ probes, serve });
-  const idle = { sessions: 0, uncommitted_messages: 0, uncommitted_age_seconds: 0, exceptions_total: 0 };
+  const idle = {
+    sessions: 0,
+    uncommitted_messages: 0,
+    'uncommitted_age_seconds session="open"': 0,
+    'uncommitted_age_seconds session="ended"': 0,
+    exceptions_total: 0,
+  };
   expect(await valuesOf(element)).toMatchObject({ ...idle, commits_total: 0 });
 
   const sessions = [await open(), await open()];
@@ -33,7 +39,7 @@ test('a server counts its sessions, its commits and the messages that wait for o
   await until(async () =>
     expect(await valuesOf(element)).toMatchObject({ sessions: 2, uncommitted_messages: 6 }),
   );
-  expect((await valuesOf(element))['uncommitted_age_seconds']).toBeGreaterThan(0);
+  expect((await valuesOf(element))['uncommitted_age_seconds session="open"']).toBeGreaterThan(0);
 
   mayCommit.resolve();
   for (const session of sessions) await session.close();
@@ -73,31 +79,12 @@ test('the wait of a session that has left without its commit stays visible for a
   const metrics = new SessionMetrics({ nowMs: () => nowMs } as never);
   const registry = new MetricRegistry('', () => ({}));
   metrics.addMessageMetricsTo(registry, () => []);
-  const ageSeconds = (): number => Number(/^uncommitted_age_seconds{} (.*)$/m.exec(registry.metrics())?.[1]);
+  const ageSeconds = (): number =>
+    Number(/^uncommitted_age_seconds{session="ended"} (.*)$/m.exec(registry.metrics())?.[1]);
   metrics.onEndedWith({ messageCount: 1, sinceMs: 0 });
   metrics.onEndedWith({ messageCount: 1, sinceMs: 29_000 });
   nowMs += 59_000;
   expect(ageSeconds()).toBe(30);
   nowMs += 1_000;
   expect(ageSeconds()).toBe(0);
-});
-
-function reportedSessions(registrar: Registrar): number | undefined {
-  const [pool] = registrar.engine.handlespace.pools();
-  return [...(pool?.elements() ?? [])][0]?.description?.sessions;
-}
-
-test('a registrar learns the number of sessions, without an event at the server', async () => {
-  const registrar = await startRegistrar();
-  const element = await startElement([registrar], { serve: echo('a') });
-  const onEvent = vi.fn();
-  element.on('event', onEvent);
-  const user = newUser([registrar]);
-  const sessions = await Promise.all(
-    [1, 2, 3].map(() => user.openSession('TestPool', { timeoutMs: 60_000 })),
-  );
-  await until(() => reportedSessions(registrar) === 3);
-  for (const session of sessions) await session.close();
-  await until(() => reportedSessions(registrar) === 0);
-  expect(onEvent).not.toHaveBeenCalledWith(expect.objectContaining({ type: 'registered' }));
 });

@@ -47,6 +47,8 @@ export interface ElementContext {
   readonly settings: PoolElementSettings;
   readonly hunt: RegistrarHunt;
   elementId: number;
+  /** The sessions of the message API. Their number travels only with messages that are sent anyway, so it affects no selection. */
+  sessionCount: number;
   /** Sends a request that every registrar answers and that does no harm if it is read much later. */
   readonly askHome: () => void;
   readonly emit: (event: PoolElementEvent) => void;
@@ -58,4 +60,11 @@ export function randomElementId(host: PoolElementHost): number {
     const elementId = host.randomUint32();
     if (elementId !== 0) return elementId;
   }
+}
+
+/** The extension of a registration or an acknowledgement that tells the home registrar the number of sessions. */
+export function sessionCountField({ sessionCount, hunt }: ElementContext): {
+  readonly sessionCount?: number;
+} {
+  return sessionCount === 0 || hunt.home?.profile === 'rsplib' ? {} : { sessionCount };
 }

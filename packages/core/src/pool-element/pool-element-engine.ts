@@ -11,7 +11,7 @@ import type {
 import type { Channel, ChannelAcceptor } from '../port/channel.ts';
 import { RegistrarHunt } from '../registrar-hunt/registrar-hunt.ts';
 import { Deregistration } from './deregistration.ts';
-import { randomElementId } from './element-context.ts';
+import { randomElementId, sessionCountField } from './element-context.ts';
 import type { ElementContext, PoolElementEvent, PoolElementHost } from './element-context.ts';
 import { HomeCalls } from './home-calls.ts';
 import { poolElementSettings } from './pool-element-options.ts';
@@ -93,6 +93,7 @@ export class PoolElementEngine {
       settings,
       hunt: this.#hunt,
       elementId,
+      sessionCount: 0,
       emit: observe,
       askHome: () => this.#askHome(),
     };
@@ -139,9 +140,9 @@ export class PoolElementEngine {
     this.#registration.describe(description, userTransport);
   }
 
-  /** Adds the number of sessions to the description. This emits no event, and changes no selection. @internal */
-  reportSessions(count: number): void {
-    this.#registration.reportSessions(count);
+  /** The home registrar learns the number of sessions with the next registration or keep-alive. @internal */
+  noteSessions(count: number): void {
+    this.#context.sessionCount = count;
   }
 
   /** Ends the service for new users: deregisters, but keeps answering registrars. */
@@ -309,8 +310,9 @@ export class PoolElementEngine {
       return;
     }
     // Another registrar may have missed the withdrawal, and would go on selecting an element that answers.
-    if (!this.#registration.isWithdrawn || channel === this.#hunt.home)
-      channel.send({ type: 'endpoint-keep-alive-ack', poolHandle: this.#poolHandle, elementId }); // KA2.1 to KA2.3
+    const ack = { type: 'endpoint-keep-alive-ack', poolHandle: this.#poolHandle, elementId } as const; // KA2.1 to KA2.3
+    if (channel === this.#hunt.home) channel.send({ ...ack, ...sessionCountField(this.#context) });
+    else if (!this.#registration.isWithdrawn) channel.send(ack);
     if (this.#drained) {
       this.#deregisterAgain(channel);
     } else if (channel === this.#hunt.home) {

@@ -15,7 +15,7 @@ import type { Timer } from '../port/host.ts';
 import { addressesOf, reachableTransport, sharesIpVersion, transportKey } from '../port/addresses.ts';
 import { retryPausesMs, timeoutsMs } from '../registrar-hunt/registrar-hunt-options.ts';
 import { backOffMs } from '../timer/back-off.ts';
-import { randomElementId } from './element-context.ts';
+import { randomElementId, sessionCountField } from './element-context.ts';
 import type { ElementContext } from './element-context.ts';
 import { rsplibReregistrationIntervalMs } from './pool-element-options.ts';
 import { CauseCode } from '@rserpool/wire';
@@ -256,7 +256,14 @@ export class Registration {
     hunt.home.send(
       this.#sentWithdrawal
         ? { type: 'deregistration', poolHandle, elementId, element, ...scope }
-        : { type: 'registration', poolHandle, element, wantsRegistrars: true, ...scope },
+        : {
+            type: 'registration',
+            poolHandle,
+            element,
+            wantsRegistrars: true,
+            ...scope,
+            ...sessionCountField(this.#context),
+          },
     );
   }
 

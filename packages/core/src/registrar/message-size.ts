@@ -43,12 +43,18 @@ export function elementsPerTablePage(limits: RegistrarLimits): number {
   );
 }
 
-/** Ends a page of a handle table early if descriptions fill it. What a message has beyond its room takes the last description. */
-export function tablePageRoom(limits: RegistrarLimits): (element: PoolElementParameter) => boolean {
+/**
+ * Ends a page of a handle table early if descriptions fill it. What a message has beyond its room takes the last description.
+ * @param addedBytes what each element may still gain
+ */
+export function tablePageRoom(
+  limits: RegistrarLimits,
+  addedBytes = 0,
+): (element: PoolElementParameter) => boolean {
   const handleBytes = handleHeaderBytes + limits.maxPoolHandleBytes;
   let roomBytes = elementBytesPerMessage;
   return (element) => {
-    roomBytes -= handleBytes + elementBytes(element) + descriptionSizeBytes(element.description);
-    return roomBytes >= handleBytes + limits.maxElementBytes;
+    roomBytes -= handleBytes + elementBytes(element) + descriptionSizeBytes(element.description) + addedBytes;
+    return roomBytes >= handleBytes + limits.maxElementBytes + addedBytes;
   };
 }

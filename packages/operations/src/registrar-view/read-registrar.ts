@@ -69,6 +69,38 @@ export async function readRegistrar(client: EnrpClient, mayBecomePeer = true): P
   return { ...(await readPeers(client)), pools, servers };
 }
 
+/**
+ * The message sessions that a registrar's own servers have reported, by {@link serverKey}. No other registrar knows them.
+ * @returns nothing if the registrar is older, or refuses
+ * @throws OperationError if it does not answer
+ */
+export async function readSessionCounts(client: EnrpClient): Promise<ReadonlyMap<string, number>> {
+  const header = { senderId: client.ownId, receiverId: 0 };
+  const counts = new Map<string, number>();
+  for (let pages = 1; pages <= maxPages; pages++) {
+    const { rejected, more, pools } = await client.ask(
+      {
+        type: 'handle-table-request',
+        ...header,
+        ownChildrenOnly: true,
+        wantsUnfit: true,
+        wantsSessions: true,
+      },
+      'handle-table-response',
+    );
+    for (const { poolHandle, elements } of pools)
+      for (const { elementId, description } of elements)
+        if (description?.messageSessions !== undefined)
+          counts.set(serverKey({ poolHandle, elementId }), description.messageSessions);
+    if (rejected || !more || pools.length === 0) break;
+  }
+  return counts;
+}
+
+export function serverKey(server: { readonly poolHandle: PoolHandle; readonly elementId: number }): string {
+  return `${server.elementId} ${server.poolHandle}`;
+}
+
 /** Joins the pages. A pool can be on several pages, and an element that changed meanwhile can appear twice: the later one is valid. */
 class TableCollector {
   readonly #pools = new Map<PoolHandle, Map<number, PoolElementParameter>>();

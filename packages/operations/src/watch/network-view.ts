@@ -82,6 +82,7 @@ function elementView(
   const address = userAddressText(userTransport);
   const load = report?.workload === undefined ? loadOf(policy) : report.workload / fullWorkload;
   const texts = descriptionTexts(element);
+  const ownCount = watch.messageSessionsOf(element) ?? description?.sessions;
   const activity =
     report === undefined
       ? `${address}${sessions > 0 ? `, ${sessionsText(sessions)}` : ''}`
@@ -100,7 +101,7 @@ function elementView(
       state,
       trouble,
       isDrained: (description?.state ?? 'serving') !== 'serving',
-      ...(description?.sessions !== undefined && { sessions: description.sessions }),
+      ...(ownCount !== undefined && { sessions: ownCount }),
     },
     ...(load !== undefined && { load }),
     ...(home !== undefined && { home }),

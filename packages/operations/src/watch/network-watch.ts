@@ -5,7 +5,7 @@ import { type MessageTransport, poolHandleText, serverName } from '@rserpool/wir
 import { EventLog } from '@rserpool/web/events';
 import { OperationError } from '../operation-error.ts';
 import { connectEnrp, type EnrpClient } from '../registrar-view/enrp-client.ts';
-import { readPeers, readRegistrar } from '../registrar-view/read-registrar.ts';
+import { readPeers, readRegistrar, readSessionCounts, serverKey } from '../registrar-view/read-registrar.ts';
 import { descriptionTexts, type RegistrarView, type ServerEntry } from '../registrar-view/registrar-view.ts';
 
 /** A registrar that was not configured and does not come back is forgotten after this time. */
@@ -40,8 +40,8 @@ export interface NetworkWatchOptions {
 }
 
 /**
- * Reads an operation scope again and again, and never disturbs it. Every registrar is asked for its peers, which shows that it works. One of
- * them is also asked for the handlespace, which is the same everywhere.
+ * Reads an operation scope again and again, and never disturbs it. Every registrar is asked for its peers, which shows that it works, and for
+ * the sessions of its own servers. One of them is also asked for the handlespace, which is the same everywhere.
  */
 export class NetworkWatch {
   readonly registrars: WatchedRegistrar[] = [];
@@ -52,6 +52,7 @@ export class NetworkWatch {
   #elements: ReadonlyMap<string, WatchedElement> | undefined;
   /** The registrar whose handlespace is read. */
   #source: WatchedRegistrar | undefined;
+  readonly #sessionCounts = new WeakMap<WatchedRegistrar, ReadonlyMap<string, number>>();
   #count = 0;
 
   constructor(options: NetworkWatchOptions) {
@@ -77,6 +78,12 @@ export class NetworkWatch {
 
   nameOfRegistrar(id: number): string | undefined {
     return this.registrars.find((registrar) => registrar.id === id)?.name;
+  }
+
+  /** The sessions of a message server, as its home registrar knows them; undefined if it has none, or does not tell. */
+  messageSessionsOf(server: ServerEntry): number | undefined {
+    const home = this.registrars.find(({ id, state }) => id === server.homeRegistrarId && state === 'works');
+    return home && this.#sessionCounts.get(home)?.get(serverKey(server));
   }
 
   #add(address: string, isConfigured: boolean): void {
@@ -111,6 +118,7 @@ export class NetworkWatch {
     );
     try {
       const { registrarId, peers } = await readPeers(client);
+      this.#sessionCounts.set(registrar, await readSessionCounts(client));
       this.#heard(registrar, registrarId);
       this.#discover(peers);
       this.#source ??= registrar;

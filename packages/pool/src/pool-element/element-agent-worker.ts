@@ -18,8 +18,8 @@ function obey(agent: ElementAgent, command: WorkerCommand): void {
       return agent.updatePolicy(command.policy);
     case 'describe':
       return agent.describe(command.description, command.userTransport);
-    case 'report-sessions':
-      return agent.reportSessions(command.count);
+    case 'note-sessions':
+      return agent.noteSessions(command.count);
     case 'stop':
       return agent.stop(command.limitMs);
   }

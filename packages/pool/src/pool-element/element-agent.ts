@@ -31,7 +31,7 @@ export interface ElementAgent {
   readonly tried: string;
   updatePolicy(policy: Policy): void;
   describe(description: ElementDescription, userTransport?: Transport): void;
-  reportSessions(count: number): void;
+  noteSessions(count: number): void;
   /**
    * Deregisters and shuts down. The event 'stopped' follows once the association with the registrar has ended too.
    * After `limitMs` it gives up: the registration then expires, or a registrar notices that the element is gone.
@@ -98,7 +98,7 @@ export async function startElementAgent(
     },
     updatePolicy: (policy) => engine.updatePolicy(policy),
     describe: (description, userTransport) => engine.describe(description, userTransport),
-    reportSessions: (count) => engine.reportSessions(count),
+    noteSessions: (count) => engine.noteSessions(count),
     stop: (limitMs) => {
       if (isOver) return;
       limit?.cancel();

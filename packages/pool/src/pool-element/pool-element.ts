@@ -102,6 +102,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   /** What the last event 'health' has said. */
   #isHealthy = true;
   #probes: HttpServer | undefined;
+  /** The open sessions of the message API, without the rejected ones. */
+  #servedCount = 0;
   /** Defined with the option `policyModule`. */
   #policyUpdates: PolicyUpdates | undefined;
 
@@ -253,7 +255,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     }
     hasJoined = true;
     updates?.start(element.#registration);
-    layer.onJoined(element, reportsTo(element.#service, element.#registration, updates));
+    layer.onJoined(element, reportsTo(element.#service, updates));
     return element;
   }
 
@@ -508,12 +510,20 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       const served = session.start(() => this.#serve(session));
       void this.#finishing.follow(session, served);
       void this.#policyUpdates?.follow(session);
+      if (this.#layer === plainSessions) void this.#countForOperators(session);
     } else {
       const fields = { text: refusal, pool: this.#options.pool, user: session.peer };
       this.#network.host.log('info', 'session rejected', fields);
       this.#sessions.addRejected(session, address);
     }
     return session.handler;
+  }
+
+  /** Keeps the number of sessions that `top` shows up to date. Other layers report their own. */
+  async #countForOperators(session: ServedSession): Promise<void> {
+    this.#registration.noteSessions(++this.#servedCount);
+    await session.ended;
+    this.#registration.noteSessions(--this.#servedCount);
   }
 
   async #serve(session: ServedSession): Promise<void> {

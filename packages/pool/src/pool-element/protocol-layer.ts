@@ -1,8 +1,9 @@
 import type { ElementDescription } from '@rserpool/wire';
-import type { OnProbes } from '../http/element-probes.ts';
+import type { MetricRegistry } from '../http/metric-registry.ts';
 import type { ElementService } from './element-service.ts';
 import type { PolicyUpdates } from './policy-updates.ts';
 import type { PoolElement } from './pool-element.ts';
+import type { SessionMetrics } from './session-metrics.ts';
 
 /**
  * A protocol that runs on top of a pool element, and carries many sessions or calls on each connection. RPC is one. The element cannot see
@@ -19,7 +20,8 @@ export interface ProtocolLayer {
   readonly lastingWork: ReadonlySet<Promise<unknown>>;
   /** Gets the new keys of a credential. A listener would not do, since the application can remove it. */
   readonly onStateKey: (text: string) => void;
-  readonly onProbes: OnProbes;
+  /** The server is to have probes, and does not listen yet. The layer adds its metrics. */
+  onProbes(registry: MetricRegistry, element: PoolElement, sessions: SessionMetrics): void;
   /** A registrar has accepted the element. */
   onJoined(element: PoolElement, reports: LayerReports): void;
 }
@@ -51,6 +53,9 @@ export const plainSessions: ProtocolLayer = {
   isBusy: () => false,
   lastingWork: new Set(),
   onStateKey: ignore,
-  onProbes: ignore,
+  onProbes: (registry, { sessions }, metrics) =>
+    metrics.addMessageMetricsTo(registry, () =>
+      [...sessions].flatMap(({ commitBacklog }) => commitBacklog ?? []),
+    ),
   onJoined: ignore,
 };

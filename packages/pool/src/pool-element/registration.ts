@@ -116,8 +116,8 @@ export class Registration {
     this.#agent?.describe(description, userTransport);
   }
 
-  reportSessions(count: number): void {
-    this.#agent?.reportSessions(count);
+  noteSessions(count: number): void {
+    this.#agent?.noteSessions(count);
   }
 
   /** Deregisters and ends within this time. */

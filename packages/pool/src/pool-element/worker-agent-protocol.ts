@@ -30,7 +30,7 @@ export type WorkerCommand =
       readonly description: ElementDescription;
       readonly userTransport: Transport | undefined;
     }
-  | { readonly type: 'report-sessions'; readonly count: number }
+  | { readonly type: 'note-sessions'; readonly count: number }
   | { readonly type: 'stop'; readonly limitMs: number };
 
 /** From the worker to the main thread. */

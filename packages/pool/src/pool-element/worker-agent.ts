@@ -77,8 +77,8 @@ class WorkerAgent implements ElementAgent {
     this.#command({ type: 'describe', description, userTransport });
   }
 
-  reportSessions(count: number): void {
-    this.#command({ type: 'report-sessions', count });
+  noteSessions(count: number): void {
+    this.#command({ type: 'note-sessions', count });
   }
 
   stop(limitMs: number): void {

@@ -1,15 +1,11 @@
 import { scopeParameter, TextParameter } from '../parameters/text-parameter.ts';
-import {
-  readElementId,
-  readElementReference,
-  writeElementId,
-  writeElementReference,
-} from './element-reference.ts';
+import { readElementId, writeElementId, writeElementReference } from './element-reference.ts';
 import type { ParameterReader } from '../parameters/parameter-reader.ts';
 import { ParameterType } from '../parameters/parameter-type.ts';
 import type { ParameterWriter } from '../parameters/parameter-writer.ts';
 import { readPoolHandle, writePoolHandle } from '../parameters/pool-handle.ts';
 import type { PoolHandle } from '../parameters/pool-handle.ts';
+import { readSessionCount, writeSessionCount } from '../parameters/session-count.ts';
 
 /*
  *    0                   1                   2                   3
@@ -116,18 +112,33 @@ export interface EndpointKeepAliveAck {
   readonly type: 'endpoint-keep-alive-ack';
   readonly poolHandle: PoolHandle;
   readonly elementId: number;
+  /** Extension: the element's sessions of the message API, for operators. Absent for none. */
+  readonly sessionCount?: number;
 }
 
 export function readEndpointKeepAliveAck(reader: ParameterReader): EndpointKeepAliveAck | null {
-  const reference = readElementReference(reader, false);
-  if (reference === null) return null;
+  let poolHandle: PoolHandle | null = null;
+  let elementId: number | null = null;
+  let sessionCount: number | null = null;
+  while (reader.enter()) {
+    if (reader.type === ParameterType.poolHandle) poolHandle = reader.once(poolHandle, readPoolHandle);
+    else if (reader.type === ParameterType.elementId) elementId = reader.once(elementId, readElementId);
+    else if (reader.type === ParameterType.sessionCount)
+      sessionCount = reader.once(sessionCount, readSessionCount);
+    else reader.unexpected();
+    reader.leave();
+  }
+  if (poolHandle === null) return reader.missing('a Pool Handle');
+  if (elementId === null) return reader.missing('a PE Identifier');
   return {
     type: 'endpoint-keep-alive-ack',
-    poolHandle: reference.poolHandle,
-    elementId: reference.elementId,
+    poolHandle,
+    elementId,
+    ...(sessionCount !== null && { sessionCount }),
   };
 }
 
 export function writeEndpointKeepAliveAck(writer: ParameterWriter, message: EndpointKeepAliveAck): void {
+  writeSessionCount(writer, message.sessionCount);
   writeElementReference(writer, message);
 }

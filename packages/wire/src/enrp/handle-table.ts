@@ -12,7 +12,7 @@ import type { EnrpHeader } from './enrp-header.ts';
  *    0                   1                   2                   3
  *    0 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9 0 1
  *   +---------------+---------------+-------------------------------+
- *   |  Type = 0x02  |U|0|0|0|0|0|0|W|        Message Length         |
+ *   |  Type = 0x02  |U|S|0|0|0|0|0|W|        Message Length         |
  *   +---------------+---------------+-------------------------------+
  *   |                      Sending Server's ID                      |
  *   +---------------------------------------------------------------+
@@ -27,23 +27,33 @@ export interface HandleTableRequest extends EnrpHeader {
   readonly ownChildrenOnly: boolean;
   /** U flag, an extension: also the unfit elements. Registrars that do not set it would select them. */
   readonly wantsUnfit?: boolean;
+  /** S flag, an extension for operators: the descriptions of the receiver's own elements get `messageSessions`. */
+  readonly wantsSessions?: boolean;
 }
 
 const ownChildrenOnlyFlag = 0x01;
 const unfitFlag = 0x80;
+const sessionsFlag = 0x40;
 
 export function readHandleTableRequest(reader: ParameterReader): HandleTableRequest {
   const senderId = reader.u32();
   const receiverId = reader.u32();
   reader.rest();
   const ownChildrenOnly = (reader.flags & ownChildrenOnlyFlag) !== 0;
-  const request = { type: 'handle-table-request', senderId, receiverId, ownChildrenOnly } as const;
-  return (reader.flags & unfitFlag) === 0 ? request : { ...request, wantsUnfit: true };
+  return {
+    type: 'handle-table-request',
+    senderId,
+    receiverId,
+    ownChildrenOnly,
+    ...((reader.flags & unfitFlag) !== 0 && { wantsUnfit: true }),
+    ...((reader.flags & sessionsFlag) !== 0 && { wantsSessions: true }),
+  };
 }
 
 export function writeHandleTableRequest(writer: ParameterWriter, message: HandleTableRequest): void {
   if (message.ownChildrenOnly) writer.flags = ownChildrenOnlyFlag;
   if (message.wantsUnfit === true) writer.flags |= unfitFlag;
+  if (message.wantsSessions === true) writer.flags |= sessionsFlag;
   writeEnrpHeader(writer, message);
 }
 

@@ -28,8 +28,10 @@ export interface ElementDescription {
   readonly unfit?: 'sick' | 'expired' | 'leaving';
   /** Why it is drained or unfit, in at most 200 bytes. */
   readonly reason?: string;
-  /** About how many sessions it holds. */
+  /** About how many sessions of `serve` it holds. */
   readonly sessions?: number;
+  /** How many sessions of the message API it has last reported. Only its home registrar adds this, and only for operators. */
+  readonly messageSessions?: number;
   /** About how many of its recent calls have failed, timed out or been refused. */
   readonly errorPercent?: number;
   /** About how long its recent callers have waited, on average. */
@@ -76,6 +78,7 @@ export const descriptionParameter = new TextParameter<ElementDescription>(
       unfit: unfitText,
       reason,
       sessions = '',
+      messageSessions = '',
       errorPercent = '',
       latencyMs = '',
       expires = '',
@@ -90,6 +93,7 @@ export const descriptionParameter = new TextParameter<ElementDescription>(
       ...(unfit && { unfit }),
       ...(reason !== undefined && { reason: reasonText(reason) }),
       ...(/^\d{1,9}$/.test(sessions) && { sessions: Number(sessions) }),
+      ...(/^\d{1,9}$/.test(messageSessions) && { messageSessions: Number(messageSessions) }),
       ...(/^\d{1,3}$/.test(errorPercent) && { errorPercent: Number(errorPercent) }),
       ...(/^\d{1,9}$/.test(latencyMs) && { latencyMs: Number(latencyMs) }),
       ...(/^\d{1,15}$/.test(expires) && { certificateExpiresAtMs: Number(expires) }),

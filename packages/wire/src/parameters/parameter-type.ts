@@ -29,6 +29,7 @@ export const ParameterType = {
   outOfService: 0x8047,
   stateChecksum: 0x8048,
   withdrawn: 0x8049,
+  sessionCount: 0x804a,
 } as const;
 
 const names = [

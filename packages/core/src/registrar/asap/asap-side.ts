@@ -131,6 +131,11 @@ export class AsapSide {
         break;
       case 'endpoint-keep-alive-ack':
         this.inquiries.acknowledged(link, message);
+        this.monitor.noteSessions(
+          this.#core.handlespace.find(message.poolHandle, message.elementId),
+          link,
+          message.sessionCount,
+        );
         break;
       case 'endpoint-unreachable':
         this.failureReports.report(link, message);

@@ -54,6 +54,8 @@ class Contact {
   /** Of the interval. Drawn with each keep-alive: a change of a load then only puts the next one off, which takes no new timer. */
   variation: number;
   onSearchEnd: (() => void) | undefined;
+  /** The sessions of the message API that the element has last reported. */
+  sessionCount = 0;
 
   constructor(core: RegistrarCore, element: Element) {
     this.element = element;
@@ -178,6 +180,16 @@ export class ElementMonitor {
   notifyRemoved(element: Element): void {
     const { poolHandle, elementId } = nameOf(element);
     this.linkOf(element)?.send({ type: 'deregistration-response', poolHandle, elementId, causes: [] });
+  }
+
+  /** Takes the number of sessions from a registration or an acknowledgement, if that has come from the element itself. */
+  noteSessions(element: Element | undefined, link: AsapLink, count = 0): void {
+    const contact = element && this.#contacts.get(element);
+    if (contact?.link === link) contact.sessionCount = count;
+  }
+
+  sessionCountOf(element: Element): number {
+    return this.#contacts.get(element)?.sessionCount ?? 0;
   }
 
   /** What a visitor registered here. */

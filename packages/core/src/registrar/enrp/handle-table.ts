@@ -8,6 +8,9 @@ import { selectsDrained } from './drain-readers.ts';
 import type { EnrpLink } from './enrp-links.ts';
 import type { Peer } from './peer.ts';
 
+/** The most that the line `@messageSessions=` adds to an element, with a parameter's header and padding. */
+const sessionCountBytes = 36;
+
 /** A download with more pages to come. */
 interface DownloadSession {
   readonly ownChildrenOnly: boolean;
@@ -44,13 +47,16 @@ export class HandleTables {
       isUnfit(element)
         ? message.wantsUnfit === true
         : isInService(element) || peer === undefined || !selectsDrained(peer);
-    const { pools, more } = session.table.next(this.#pageSize, tablePageRoom(this.#core.settings.limits));
+    const showsSessions = message.wantsSessions === true;
+    const hasRoom = tablePageRoom(this.#core.settings.limits, showsSessions ? sessionCountBytes : 0);
+    const { pools, more } = session.table.next(this.#pageSize, hasRoom);
     this.#respond(link, message.senderId, {
       rejected: false,
       more,
       pools: pools
         .map(({ poolHandle, elements }) => this.#reported(poolHandle, elements.filter(isUnderstood)))
-        .filter(isFor),
+        .filter(isFor)
+        .map((entry) => (showsSessions ? this.#sessionCounts(entry) : entry)),
     });
     if (more) session.alarm.set(this.#core.settings.timers.maxTimeNoResponseMs, () => this.linkDown(link));
     else this.linkDown(link);
@@ -88,6 +94,19 @@ export class HandleTables {
 
   #reported(poolHandle: PoolHandle, elements: readonly PoolElementParameter[]): PoolEntry {
     return { poolHandle, elements: elements.map((element) => this.#withReportedDelay(poolHandle, element)) };
+  }
+
+  /** Only the home registrar knows an element's sessions. They are in no description that it stores or sends to peers. */
+  #sessionCounts({ poolHandle, elements }: PoolEntry): PoolEntry {
+    const { asap, handlespace } = this.#core;
+    const counted = elements.map((parameter) => {
+      const element = handlespace.find(poolHandle, parameter.elementId);
+      const messageSessions = element === undefined ? 0 : asap.monitor.sessionCountOf(element);
+      return messageSessions === 0
+        ? parameter
+        : { ...parameter, description: { labels: {}, ...parameter.description, messageSessions } };
+    });
+    return { poolHandle, elements: counted };
   }
 
   /** Distances in the handlespace are measured from here. Peers need the delay that the home reported, and add their own. */
