@@ -6,7 +6,7 @@ import { addMember, define } from '../value-notes.ts';
 import { decodeText, maxValueBytes } from '../values.ts';
 import * as format from './format.ts';
 import { PackedDate, jsonFormOf } from './json-form.ts';
-import { copyOfPart } from './text-parts.ts';
+import { StringReader } from './string-reader.ts';
 
 /** @throws RangeError if it is malformed */
 export function unpack(data: Uint8Array): unknown {
@@ -54,13 +54,12 @@ const minDateBytes = '"0000-00-00T00:00:00.000Z"["date",[""]]'.length;
 
 class Unpacker {
   readonly #view: DataView;
-  readonly #text: string;
+  readonly #strings: StringReader;
   readonly #dateOf: (timeMs: number) => object;
   readonly #shapes: Shape[] = [];
   /** Where the structure ends. */
   readonly #end: number;
   #at = format.offsetBytes;
-  #textAt = 0;
   #depth = 0;
   /** Items that arrays may still announce. Their memory is taken before they are read. */
   #itemsLeft: number;
@@ -72,15 +71,16 @@ class Unpacker {
     this.#view = new DataView(data.buffer, data.byteOffset, data.length);
     this.#end = this.#view.getUint32(0, true);
     if (this.#end > data.length) throw malformed('its text begins beyond its end');
-    this.#text = decodeUtf8(data, this.#end);
-    if (this.#text === '' && this.#end < data.length) throw malformed('its text is not UTF-8');
+    const text = decodeUtf8(data, this.#end);
+    if (text === '' && this.#end < data.length) throw malformed('its text is not UTF-8');
+    this.#strings = new StringReader(text);
     this.#itemsLeft = this.#end;
     this.#dateOf = dateOf;
   }
 
   unpack(): unknown {
     const value = this.#value();
-    if (this.#at !== this.#end || this.#textAt !== this.#text.length)
+    if (this.#at !== this.#end || this.#strings.unitsLeft > 0)
       throw malformed('it continues after its value');
     return value;
   }
@@ -120,10 +120,8 @@ class Unpacker {
   }
 
   #string(length: number): string {
-    const start = this.#textAt;
-    this.#textAt += length;
-    if (this.#textAt > this.#text.length) throw malformed('its text is cut off');
-    return copyOfPart(this.#text, start, this.#textAt);
+    if (length > this.#strings.unitsLeft) throw malformed('its text is cut off');
+    return this.#strings.read(length);
   }
 
   /** A typed array would show the bits of a NaN, which JSON does not carry. */

@@ -37,6 +37,34 @@ function keptStringsRetainNoResult(): void {
   }
 }
 
+function keptResultsTakeLittleMoreMemoryThanJson(): void {
+  const rows = (row: (id: number) => object) => Array.from({ length: 1_000 }, (_, id) => row(id));
+  const answers = {
+    'repeated words': rows((id) => ({
+      id,
+      status: id % 2 ? 'paid' : 'shipped',
+      currency: 'EUR',
+      role: 'customer',
+    })),
+    'one emoji': rows((id) => ({
+      id,
+      title: id === 0 ? '😀' : 'Größe',
+      body: `Text number ${id}. `.repeat(20),
+      at: null,
+    })),
+  };
+  const bytesOf = (read: () => unknown): number => {
+    const beforeBytes = usedBytes();
+    const kept = Array.from({ length: 100 }, read);
+    return (usedBytes() - beforeBytes) / kept.length;
+  };
+  for (const [name, answer] of Object.entries(answers)) {
+    const [data, json] = [packed(answer), JSON.stringify(answer)];
+    const ratio = bytesOf(() => unpack(data)) / bytesOf(() => JSON.parse(json));
+    assert.ok(ratio < 1.35, `${name}: ${ratio} times the memory of JSON`);
+  }
+}
+
 function frozenPrototypesChangeNothing(): void {
   for (const { prototype } of [Object, Array, Date]) Object.freeze(prototype);
   assert.ok(
@@ -44,7 +72,12 @@ function frozenPrototypesChangeNothing(): void {
   );
 }
 
-const checks = { ...sameResults, keptStringsRetainNoResult, frozenPrototypesChangeNothing };
+const checks = {
+  ...sameResults,
+  keptStringsRetainNoResult,
+  keptResultsTakeLittleMoreMemoryThanJson,
+  frozenPrototypesChangeNothing,
+};
 for (const [name, check] of Object.entries(checks)) {
   try {
     check();
