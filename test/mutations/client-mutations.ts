@@ -13,8 +13,8 @@ export const clientMutations: readonly Mutation[] = [
     name: 'keep-alive-not-answered',
     broken: 'an element does not acknowledge keep-alives',
     file: 'pool-element/pool-element-engine.ts',
-    from: "    channel.send({ type: 'endpoint-keep-alive-ack', poolHandle: this.#poolHandle, elementId }); // KA2.1 to KA2.3\n",
-    to: '',
+    from: "channel.send({ type: 'endpoint-keep-alive-ack', ...ack });",
+    to: 'void ack;',
   },
   {
     name: 'not-registered-again',

@@ -122,7 +122,7 @@ const situations: readonly (readonly [
   ['ServerUnreachable', { [unreachable]: '0+60x20' }],
   [undefined, { [unreachable]: '_x19 10 10' }],
   ['ServeThrows', { [unreachable]: '0+60x20', [ofServer('exceptions_total', '0x2')]: '0+5x20' }],
-  ['CommitsStall', { [unreachable]: '0+60x20', [ofServer('uncommitted_age_seconds', '0x2')]: '30x20' }],
+  ['CommitsStall', { [unreachable]: '0+60x20', [commitWait('ended')]: '30x20' }],
   ['ServerUnreachable', { [unreachable]: '0+60x20', [ofServer('exceptions_total', '0x2')]: '0 1x19' }],
   ['ServerWithoutRegistrar', membership({ connected: '0x20', registered: '0x20' })],
   ['ServerOutOfPool', membership({ registered: '1x10 0x10' })],

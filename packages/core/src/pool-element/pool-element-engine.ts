@@ -310,9 +310,9 @@ export class PoolElementEngine {
       return;
     }
     // Another registrar may have missed the withdrawal, and would go on selecting an element that answers.
-    const ack = { type: 'endpoint-keep-alive-ack', poolHandle: this.#poolHandle, elementId } as const; // KA2.1 to KA2.3
-    if (channel === this.#hunt.home) channel.send({ ...ack, ...sessionCountField(this.#context) });
-    else if (!this.#registration.isWithdrawn) channel.send(ack);
+    const isHome = channel === this.#hunt.home;
+    const ack = { poolHandle: this.#poolHandle, elementId, ...(isHome && sessionCountField(this.#context)) };
+    if (!this.#registration.isWithdrawn || isHome) channel.send({ type: 'endpoint-keep-alive-ack', ...ack }); // KA2.1 to KA2.3
     if (this.#drained) {
       this.#deregisterAgain(channel);
     } else if (channel === this.#hunt.home) {

@@ -53,7 +53,7 @@ const tables: readonly MessageTable[] = [
   {
     name: 'Handle Table Request',
     type: 0x02,
-    definedFlags: 0x81,
+    definedFlags: 0xc1,
     flags: 0x01,
     fields: ids,
     parts: [],
