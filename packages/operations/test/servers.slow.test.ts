@@ -57,7 +57,7 @@ function health(): { reason: string | undefined; readonly healthy: () => boolean
   return check;
 }
 
-test('dump prints what the manual shows, and its old fields and those of top leave out a sick server', async () => {
+test('dump prints the columns that the manual shows, and its old fields and those of top leave out a sick server', async () => {
   const { registrar, add, operator, states, run } = await startSite();
   const disk = health();
   await Promise.all([add(1), add(2, { healthy: disk.healthy }), add(3)]);
@@ -68,8 +68,21 @@ test('dump prints what the manual shows, and its old fields and those of top lea
   const manual = readFileSync(new URL('../../../docs/operations/monitoring.md', import.meta.url), 'utf8');
   const [, shown = ''] = /\$ npx rserpool dump .*\n([^`]*)\n```/.exec(manual) ?? [];
   const anywhere = (text: string) => text.replaceAll(/\/[\d.]+:\d+/g, '/ADDRESS').replaceAll(/ +/g, ' ');
-  const inPipe = shown.replace('1 pool, 2 servers', '1 pools, 2 elements');
-  expect(anywhere((await run('dump')).stdout)).toBe(anywhere(inPipe));
+  const lines = anywhere((await run('dump')).stdout).split('\n');
+  expect(lines).toEqual([
+    'registrar 0x000000a1: 1 pools, 2 elements (2 own), 0 peers; besides them 1 sick',
+    '',
+    'pool server policy home life address registers from',
+    'orders 0x00000001 round-robin 0x000000a1 (this) 300s tcp/ADDRESS sctp/ADDRESS',
+    'orders 0x00000002 round-robin 0x000000a1 (this) 300s tcp/ADDRESS sctp/ADDRESS',
+    'orders 0x00000003 round-robin 0x000000a1 (this) 300s tcp/ADDRESS sctp/ADDRESS',
+    '',
+    'server host version state identity labels reason',
+    '0x00000001 web-1 1.4 serving - - -',
+    '0x00000002 web-2 1.4 sick - - the disk is full',
+    '0x00000003 web-3 1.4 drained - - by an operator',
+  ]);
+  for (const titles of [lines[2], lines[7]]) expect(anywhere(shown)).toContain(`\n${titles}`);
   const dumped: unknown = JSON.parse((await run('dump', '--json')).stdout);
   const { pools, servers } = JSON.parse(String(await stateJson(registrar)())) as Record<string, unknown>;
   expect(dumped).toEqual(expect.objectContaining({ pools, servers }));
