@@ -31,7 +31,7 @@ test('a client that connects again from the same port is left alone', () => {
   expect([again.isReset, standby.dispatcher.copies.size]).toEqual([false, 1]);
 });
 
-test('a new connection that stays silent is reset only after a takeover', () => {
+test('a new connection that stays silent is left alone, also after a takeover', () => {
   const active = new TestRtsp();
   const standby = active.withStandby();
   const before = active.connect(1);
@@ -41,7 +41,7 @@ test('a new connection that stays silent is reset only after a takeover', () => 
   standby.clock.runFor(31_000);
   const after = standby.connect(3);
   standby.clock.runFor(60_000);
-  expect([before.isReset, during.isReset, after.isReset]).toEqual([false, true, false]);
+  expect([before.isReset, during.isReset, after.isReset]).toEqual([false, false, false]);
 });
 
 test('a dispatcher that has yielded keeps its closed connections listed, and resets them if it serves again', () => {

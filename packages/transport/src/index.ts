@@ -14,6 +14,7 @@ export { IncomingQueue, NodeHost, addressesFor } from '@rserpool/sctp';
 export * from './host-failures.ts';
 export * from './limits.ts';
 export { eventLoopMeter, processorMeter } from './load-meters.ts';
+export { AbortiveClose } from './linux/abortive-close.ts';
 export { AddressAnnouncer } from './linux/address-announcer.ts';
 export { BroadcastSocket } from './linux/broadcast-socket.ts';
 export { FrameSocket, virtualHeaderBytes } from './linux/frame-socket.ts';

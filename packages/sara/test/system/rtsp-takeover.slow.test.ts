@@ -19,6 +19,17 @@ const server = `require('net').createServer((s) => s.on('error', () => {}).on('d
 const client = `const [, host, request] = process.argv;
   const s = require('net').connect({ host, port: 554, allowHalfOpen: true }, () => (request ? s.write(request) : console.log('ready')));
   s.on('data', () => console.log('ready')).on('error', ({ code }) => console.log(code));`;
+/** Sends an answer and 1000 interleaved frames of 1004 bytes, and closes. */
+const burstServer = `const frame = Buffer.concat([Buffer.of(36, 0, 3, 232), Buffer.alloc(1000)]);
+  const answer = Buffer.from('RTSP/1.0 200 OK\\r\\nCSeq: 1\\r\\n\\r\\n');
+  require('net').createServer((s) => s.on('error', () => {}).once('data', () => s.end(Buffer.concat([answer, ...Array(1000).fill(frame)]))))
+    .listen(554, () => console.log('ready'))`;
+/** The dispatcher closes while its kernel still holds bytes for this client. */
+const slowReader = `const [, host, request] = process.argv;
+  let bytes = 0;
+  const s = require('net').connect({ host, port: 554 }).end(request);
+  s.on('data', ({ length }) => ((bytes += length), s.pause(), setTimeout(() => s.resume(), 100)));
+  s.on('end', () => console.log('end after', Math.floor(bytes / 1004), 'frames')).on('error', ({ code }) => console.log(code));`;
 
 async function startSite(): Promise<Site> {
   const site = await Site.start();
@@ -93,7 +104,6 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'setpriv')))(
       expect(await standby.event('active')).toMatchObject({ calls: 0 });
       await until(() => expect(unlucky.exec('nft', 'list ruleset')).toMatch(/packets [1-9]/));
       filter(unlucky, '');
-      resets.push(await watch(site.client, '')); // as GStreamer comes back
       for (const isReset of resets) await isReset();
       expect(stateOf(site.machines[1])).toMatchObject({ servers: [{ talking: 0 }], streams: 0 });
       expect(read(site.machines[1], '/records').body.trim()).toBe('[]');
@@ -105,6 +115,23 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'setpriv')))(
       const isReset = await watch(site.client, '', 'fd09::100');
       site.machines[0].plug('down');
       await isReset();
+    });
+
+    test('by the kernel of a killed dispatcher, before its partner takes over', async () => {
+      const site = await startSite();
+      const [active, standby] = await site.startPair(moving);
+      const isReset = await watch(site.client);
+      standby.kill('SIGSTOP');
+      active.kill('SIGKILL');
+      await isReset();
+    });
+
+    test('but not when they end normally: a slow reader that has half-closed gets every byte', async () => {
+      const site = await Site.start();
+      await output(site.server, '-e', burstServer).shows('ready');
+      await site.server.run(...words('sara node --service tcp:554'), ...site.common).event('registered');
+      await site.startPair(moving);
+      await output(site.client, '-e', slowReader, address, options).shows('end after 1000 frames');
     });
 
     test('by a dispatcher that gets SIGTERM, also without a partner', async () => {

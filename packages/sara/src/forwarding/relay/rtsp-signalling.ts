@@ -2,6 +2,7 @@ import type { Socket as UdpSocket } from 'node:dgram';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { AbortiveClose } from '@rserpool/transport';
 import { answerProbes } from '../../recovery/address-probe.ts';
 import { ConnectionResets } from '../../recovery/connection-resets.ts';
 import type { CallTableEvents } from '../../sessions/call-table.ts';
@@ -27,6 +28,12 @@ export class RtspSignalling implements Signalling {
   readonly #listener: TcpListener;
   /** Undefined without a partner. */
   readonly #resets: ConnectionResets | undefined;
+  /**
+   * After a normal close, GStreamer connects to the partner, says nothing, and waits for its UDP stream. So the death of this process
+   * resets its connections, unless the partner continues such streams. Without koffi, {@link ConnectionResets} logs that it is missing.
+   */
+  readonly #abortiveCloseOpened: Promise<AbortiveClose | undefined> | undefined;
+  #abortiveClose: AbortiveClose | undefined;
   /** Open while it serves. */
   readonly #sockets: UdpSocket[] = [];
   readonly #onProbe: () => boolean;
@@ -39,14 +46,19 @@ export class RtspSignalling implements Signalling {
     this.#reuseAddress = options.reuseAddress;
     this.protocol = new RtspDispatcher(host, options, events, context.copyEvents);
     const accept = (socket: Socket): void => {
-      if (this.protocol.mayConnect(peerOf(socket)))
-        joinRtsp(socket, this.protocol, hostFor('server', options));
-      else socket.destroy();
+      if (!this.protocol.mayConnect(peerOf(socket))) {
+        socket.destroy();
+        return;
+      }
+      this.#abortiveClose?.onDeath(socket);
+      joinRtsp(socket, this.protocol, hostFor('server', options));
     };
     this.#listener = new TcpListener(host, options.address, accept, this.protocol.refusals);
     this.#resets = context.hasPartner
       ? new ConnectionResets(host, (task) => this.#withFreePort(task))
       : undefined;
+    if (context.hasPartner && options.keepsRtspSessions !== true)
+      this.#abortiveCloseOpened = AbortiveClose.open().catch(() => undefined);
   }
 
   async listen(isWanted: () => boolean, onBound: () => Promise<void>): Promise<void> {
@@ -57,6 +69,7 @@ export class RtspSignalling implements Signalling {
     if (sockets.length === 0) return;
     this.#sockets.push(...sockets.map((socket) => answerProbes(socket, this.#onProbe)));
     await onBound();
+    this.#abortiveClose = await this.#abortiveCloseOpened;
     if (isWanted()) await this.#listener.listen();
     if (isWanted()) this.protocol.connections.startResets((stale) => void this.#resets?.attempt(stale));
   }

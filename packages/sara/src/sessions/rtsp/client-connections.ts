@@ -54,19 +54,13 @@ export class ClientConnections {
   onOpen({ client, own }: ConnectionEnds): void {
     const id = idOf(client);
     this.#open.add(id);
-    const entry = plainSession(id, client, { ...own, elementId: 0 }, this.#host.dateMs());
-    this.#copies.put({ ...entry, topics: [idPrefix + client.host] });
+    this.#copies.put(plainSession(id, client, { ...own, elementId: 0 }, this.#host.dateMs()));
   }
 
   /** A dispatcher that has yielded may have lost the address or its network. So the client may not have been told, and the entry stays. */
   onClosed(client: Address): void {
     this.#open.delete(idOf(client));
     if (this.#host.isActive()) this.#copies.remove(idOf(client));
-  }
-
-  /** Whether a client at this IP address has lost a connection in a recent takeover. */
-  hasStale(clientHost: string): boolean {
-    return this.#copies.about(idPrefix + clientHost).some(({ id }) => !this.#open.has(id));
   }
 
   /** This dispatcher has the address, and listens. */

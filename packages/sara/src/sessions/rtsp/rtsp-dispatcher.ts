@@ -12,12 +12,6 @@ import { RtspSession } from './rtsp-session.ts';
 import type { RtspConnections } from './rtsp-session.ts';
 
 /**
- * When a killed dispatcher's kernel closes its connection, GStreamer opens another one, says nothing, and waits for its UDP stream. Other
- * clients send a request within this time.
- */
-const silentReturnMs = 3_000;
-
-/**
  * Gives each RTSP connection to a server of a pool (RFC 2326, and 7826 as GStreamer speaks it). A connection dies with the process that
  * has it. So the standby does not copy `calls`, but a table that counts in no status, record or drain. It lists the
  * {@link ClientConnections} and the {@link LastingSessions}.
@@ -90,7 +84,6 @@ export class RtspDispatcher extends Protocol {
     const session = new RtspSession(shared, client, {
       ...connections,
       close: () => {
-        silenceTimer.cancel();
         this.#resets.delete(reset);
         this.connections.onClosed(client);
         connections.close();
@@ -98,14 +91,6 @@ export class RtspDispatcher extends Protocol {
     });
     this.#resets.add(reset);
     this.connections.onOpen(ends);
-    const silenceTimer = this.host.setTimer(silentReturnMs, () => {
-      if (
-        session.isUnused &&
-        this.connections.hasStale(client.host) &&
-        !this.#lasting.hasClientAt(client.host)
-      )
-        connections.reset();
-    });
     return session;
   }
 

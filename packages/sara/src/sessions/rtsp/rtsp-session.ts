@@ -64,7 +64,6 @@ export class RtspSession {
   /** CSeq of the latest PLAY or RECORD. */
   #startNumber: string | undefined;
   #isReading = false;
-  #hasClientSpoken = false;
   #hasClientEnded = false;
   #isOver = false;
   /** `host:port` by which the client calls us. */
@@ -82,13 +81,7 @@ export class RtspSession {
     });
   }
 
-  /** Whether the connection is open, and the client has sent nothing on it. */
-  get isUnused(): boolean {
-    return !this.#hasClientSpoken && !this.#isOver;
-  }
-
   onClientData(data: Uint8Array): void {
-    this.#hasClientSpoken = true;
     this.#fromClient.push(data);
     if (this.#isWaiting() && this.#fromClient.heldBytes > maxEarlyBytes) this.end();
     this.#readClient();
