@@ -105,6 +105,27 @@ test('the standby continues the streams, and resets their connection only when t
   expect([standby.resets.at(-1), standby.records]).toEqual([[1], ['server-lost']]);
 });
 
+test('a further takeover spares a connection without requests for as long as its host gets streams', () => {
+  const active = keeping();
+  const standby = active.withStandby();
+  const first = active.connect(1);
+  play(first);
+  stream(active, 1, 'server');
+  first.session.end();
+  const connections = [active.connect(2), active.connect(3), active.connect(4, '10.0.1.8')];
+  connections[1]?.ask(options);
+  active.standBy();
+  active.dispatcher.resetConnections(true);
+  expect(connections.map(({ isReset }) => isReset)).toEqual([false, true, true]);
+
+  standby.takeOver();
+  stream(standby, 100, 'client', 'server');
+  expect(new Set(standby.resets.flat())).toEqual(new Set([3, 4]));
+  standby.dispatcher.onServerLost(1);
+  standby.clock.runFor(31_000);
+  expect([standby.resets.at(-1), standby.dispatcher.copies.size]).toEqual([[2], 0]);
+});
+
 test('a viewer is reset within ten seconds if its server has ended the session with the connection', () => {
   const active = keeping();
   const standby = active.withStandby();

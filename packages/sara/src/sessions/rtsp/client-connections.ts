@@ -24,6 +24,12 @@ export interface ConnectionEnds {
 /** Makes one attempt to reset connections that this host does not have. */
 export type ResetAttempt = (connections: readonly ConnectionEnds[]) => void;
 
+/** Knows the sessions whose streams flow without a connection. A reset would make most of their players stop. */
+export interface Streaming {
+  isStreaming(client: Address): boolean;
+  isStreamingAt(host: string): boolean;
+}
+
 /**
  * Lists the TCP connections of clients in the table that both dispatchers share, and resets those that are stale: listed, but not open in
  * the process that serves. A player sends nothing on its connection for a long time, so it would not notice that the other end has gone.
@@ -33,7 +39,7 @@ export type ResetAttempt = (connections: readonly ConnectionEnds[]) => void;
 export class ClientConnections {
   readonly #host: DispatcherHost;
   readonly #copies: CallTable;
-  readonly #isSpared: (client: Address) => boolean;
+  readonly #streaming: Streaming;
   /** IDs of the connections that this process has. */
   readonly #open = new Set<string>();
   /** Set while this dispatcher listens. */
@@ -44,9 +50,8 @@ export class ClientConnections {
   #resetting = new WeakSet<Call>();
   readonly #timers = new Set<Timer>();
 
-  /** @param isSpared whether a client's stale connection is left alone for now */
-  constructor(host: DispatcherHost, copies: CallTable, isSpared: (client: Address) => boolean) {
-    this.#isSpared = isSpared;
+  constructor(host: DispatcherHost, copies: CallTable, streaming: Streaming) {
+    this.#streaming = streaming;
     this.#host = host;
     this.#copies = copies;
   }
@@ -54,7 +59,25 @@ export class ClientConnections {
   onOpen({ client, own }: ConnectionEnds): void {
     const id = idOf(client);
     this.#open.add(id);
-    this.#copies.put(plainSession(id, client, { ...own, elementId: 0 }, this.#host.dateMs()));
+    const entry = plainSession(id, client, { ...own, elementId: 0 }, this.#host.dateMs());
+    const mayHaveReturned = this.#streaming.isStreamingAt(client.host);
+    this.#copies.put(mayHaveReturned ? { ...entry, topics: [unusedTopic(client.host)] } : entry);
+  }
+
+  /** The client has sent its first bytes. */
+  onUsed(client: Address): void {
+    const entry = this.#copies.get(idOf(client));
+    if (entry !== undefined && this.#isUnused(client)) this.#copies.put({ ...entry, topics: [] });
+  }
+
+  /**
+   * Whether a connection is left alone for now. After a handover, GStreamer connects again and names its session only in the next
+   * keep-alive. So a connection without requests may belong to any session of its host.
+   */
+  isSpared(client: Address): boolean {
+    return this.#isUnused(client)
+      ? this.#streaming.isStreamingAt(client.host)
+      : this.#streaming.isStreaming(client);
   }
 
   /** A dispatcher that has yielded may have lost the address or its network. So the client may not have been told, and the entry stays. */
@@ -66,7 +89,7 @@ export class ClientConnections {
   /** This dispatcher has the address, and listens. */
   startResets(attempt: ResetAttempt): void {
     this.#attempt = attempt;
-    for (const { client } of this.#copies.live().filter(isConnectionEntry)) this.resetIfStale(client);
+    for (const { id } of this.#copies.live().filter(isConnectionEntry)) this.#find(id);
   }
 
   stopResets(): void {
@@ -77,17 +100,27 @@ export class ClientConnections {
     this.#timers.clear();
   }
 
-  /** Connections that are found in one turn of the event loop share their attempts. */
+  /** Looks at a client's connection, and at those of its host that may have replaced it. */
   resetIfStale(client: Address): void {
+    this.#find(idOf(client));
+    for (const { id } of this.#copies.about(unusedTopic(client.host))) this.#find(id);
+  }
+
+  /** Connections that are found in one turn of the event loop share their attempts. */
+  #find(id: string): void {
     if (this.#attempt === undefined) return;
     if (this.#found.size === 0) this.#after(0, () => this.#resetFound());
-    this.#found.add(idOf(client));
+    this.#found.add(id);
+  }
+
+  #isUnused(client: Address): boolean {
+    return this.#copies.get(idOf(client))?.topics?.includes(unusedTopic(client.host)) === true;
   }
 
   #resetFound(): void {
     const stale = [...this.#found]
       .flatMap((id) => (this.#open.has(id) ? [] : (this.#copies.get(id) ?? [])))
-      .filter((entry) => !this.#resetting.has(entry) && !this.#isSpared(entry.client));
+      .filter((entry) => !this.#resetting.has(entry) && !this.isSpared(entry.client));
     for (const entry of stale) this.#resetting.add(entry);
     this.#found.clear();
     if (stale.length === 0) return;
@@ -117,6 +150,8 @@ export class ClientConnections {
 export function isConnectionEntry({ id }: Call): boolean {
   return id.startsWith(idPrefix);
 }
+
+const unusedTopic = (host: string): string => `unused ${host}`;
 
 function idOf(client: Address): string {
   return idPrefix + addressText(client);

@@ -104,13 +104,12 @@ export class LastingSessions {
 
   /** Whether a connection has a session whose streams flow without it. A reset would make most players stop. */
   isStreaming(client: Address): boolean {
-    return this.#calls
-      .about(clientTopic(client))
-      .some((call) => isLasting(call) && call.rtsp.hasStarted && !this.#hasDriedUp(call));
+    return this.#hasStreams(clientTopic(client));
   }
 
-  hasClientAt(host: string): boolean {
-    return this.#calls.about(hostTopic(host)).some(isLasting);
+  /** The same for any connection of a host, past or present. */
+  isStreamingAt(host: string): boolean {
+    return this.#hasStreams(hostTopic(host));
   }
 
   /** A call is new or has changed. */
@@ -146,6 +145,12 @@ export class LastingSessions {
 
   endAll(reason: EndReason): void {
     for (const call of this.#calls.live().filter(isLasting)) this.#calls.remove(callKey(call), reason);
+  }
+
+  #hasStreams(topic: string): boolean {
+    return this.#calls
+      .about(topic)
+      .some((call) => isLasting(call) && call.rtsp.hasStarted && !this.#hasDriedUp(call));
   }
 
   #visit(call: Call): void {

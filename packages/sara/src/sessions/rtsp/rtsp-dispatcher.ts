@@ -57,13 +57,11 @@ export class RtspDispatcher extends Protocol {
       if (isConnectionEntry(copy)) this.connections.resetIfStale(copy.client);
       else this.#lasting.onCopy(copy);
     };
-    this.connections = new ClientConnections(host, this.#copies, (client) =>
-      this.#lasting.isStreaming(client),
-    );
     this.#lasting = new LastingSessions(this, {
       hasConnection: (key) => this.#users.of(key).length > 0,
       resetIfStale: (client) => this.connections.resetIfStale(client),
     });
+    this.connections = new ClientConnections(host, this.#copies, this.#lasting);
   }
 
   override get copies(): CallTable {
@@ -78,9 +76,9 @@ export class RtspDispatcher extends Protocol {
   accept(ends: ConnectionEnds, connections: RtspConnections): RtspSession {
     const { client } = ends;
     const reset = (): void => {
-      if (!this.#lasting.isStreaming(client)) connections.reset();
+      if (!this.connections.isSpared(client)) connections.reset();
     };
-    const shared = { protocol: this, lasting: this.#lasting, users: this.#users };
+    const shared = { protocol: this, lasting: this.#lasting, users: this.#users, listed: this.connections };
     const session = new RtspSession(shared, client, {
       ...connections,
       close: () => {

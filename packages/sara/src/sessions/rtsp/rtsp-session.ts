@@ -10,6 +10,7 @@ import type { Protocol } from '../protocol.ts';
 import { headerOf, parseMessage, writeMessage } from '../text-message.ts';
 import type { TextMessage } from '../text-message.ts';
 import type { CallUsers } from './call-users.ts';
+import type { ClientConnections } from './client-connections.ts';
 import { isLasting, isPath } from './lasting-sessions.ts';
 import type { LastingSessions } from './lasting-sessions.ts';
 import { authorityOf, isAccepted, pathOf, refusalOf, urlOf, withAuthority } from './rtsp-message.ts';
@@ -38,6 +39,7 @@ export interface RtspShared {
   readonly protocol: Protocol;
   readonly lasting: LastingSessions;
   readonly users: CallUsers<RtspSession>;
+  readonly listed: ClientConnections;
 }
 
 /** What the connection of a client carries: requests and responses in both directions, and packets of streams between them. */
@@ -45,6 +47,7 @@ export class RtspSession {
   readonly #protocol: Protocol;
   readonly #lasting: LastingSessions;
   readonly #users: CallUsers<RtspSession>;
+  readonly #listed: ClientConnections;
   readonly #client: Address;
   readonly #connections: RtspConnections;
   readonly #fromClient = new MessageReader();
@@ -64,15 +67,21 @@ export class RtspSession {
   /** CSeq of the latest PLAY or RECORD. */
   #startNumber: string | undefined;
   #isReading = false;
+  #hasClientSpoken = false;
   #hasClientEnded = false;
   #isOver = false;
   /** `host:port` by which the client calls us. */
   #ownName: string;
 
-  constructor({ protocol, lasting, users }: RtspShared, client: Address, connections: RtspConnections) {
+  constructor(
+    { protocol, lasting, users, listed }: RtspShared,
+    client: Address,
+    connections: RtspConnections,
+  ) {
     this.#protocol = protocol;
     this.#lasting = lasting;
     this.#users = users;
+    this.#listed = listed;
     this.#client = client;
     this.#connections = connections;
     this.#ownName = addressText({
@@ -82,6 +91,8 @@ export class RtspSession {
   }
 
   onClientData(data: Uint8Array): void {
+    if (!this.#hasClientSpoken) this.#listed.onUsed(this.#client);
+    this.#hasClientSpoken = true;
     this.#fromClient.push(data);
     if (this.#isWaiting() && this.#fromClient.heldBytes > maxEarlyBytes) this.end();
     this.#readClient();
