@@ -64,6 +64,23 @@ test('another host cannot name a session, and a new one from the same port does 
 });
 
 test.each([
+  ['/camera', [], '454 Session Not Found'],
+  ['/camera2', [servers[0]], ''],
+])('two servers give out one ID, the second for %s: only the path may decide', (path, reached, heard) => {
+  const test = keeping();
+  for (const [index, name] of ['/camera', path].entries()) {
+    test.servers = servers.slice(index, index + 1);
+    const connection = test.connect(index + 1);
+    connection.answer(recordedAnswer(connection.ask(setup.replace(/\/camera\S*/, name))));
+    connection.session.end();
+  }
+  const again = test.connect(3);
+  again.ask(teardown);
+  expect([again.servers, again.heard.split('\r')[0]?.slice(9)]).toEqual([reached, heard]);
+  expect(test.dispatcher.refusals.dropped).toEqual(heard === '' ? {} : { 'unknown-dialog': 1 });
+});
+
+test.each([
   ['', 60],
   [';timeout=20', 20],
 ])("a session ends when its client is silent for the server's timeout: %s", (parameter, seconds) => {

@@ -52,12 +52,18 @@ export class LastingSessions {
     return !this.#calls.live().some(isLasting);
   }
 
-  /** The session that a request names. Only its own client's host can name it. Two servers may have given out the same ID. */
-  find(request: TextMessage, clientHost: string): Call | undefined {
+  /**
+   * The session that a request names. Only its own client's host can name it. Two servers may have given out the same ID, and then only
+   * the path can tell their sessions apart.
+   */
+  find(request: TextMessage, clientHost: string): Call | 'ambiguous' | undefined {
     const id = sessionIn(request)?.id;
     const named = id === undefined ? [] : this.#calls.about(sessionTopic(clientHost, id)).filter(isLasting);
     const path = pathOf(request);
-    return named.findLast(({ uri = '' }) => uri.startsWith(path) || path.startsWith(uri)) ?? named.at(-1);
+    const atPath = named.filter(({ uri = '' }) => isWithin(uri, path) || isWithin(path, uri));
+    const candidates = atPath.length > 0 ? atPath : named;
+    const servers = new Set(candidates.map(({ server }) => server.elementId));
+    return servers.size > 1 ? 'ambiguous' : candidates.at(-1);
   }
 
   /** A client goes on with a session over a new connection. */
@@ -182,6 +188,7 @@ export function isPath(topic: string): boolean {
   return topic === '' || topic.startsWith('/');
 }
 
+const isWithin = (path: string, parent: string): boolean => `${path}/`.startsWith(`${parent}/`);
 const sessionTopic = (clientHost: string, id: string): string => `session ${clientHost} ${id}`;
 const clientTopic = (client: Address): string => `client ${addressText(client)}`;
 const hostTopic = (host: string): string => `host ${host}`;

@@ -179,6 +179,7 @@ export class RtspSession {
     const message = parseMessage(data);
     const named = message && !this.#isBound ? this.#lasting.find(message, this.#client.host) : undefined;
     if (message === undefined) this.end();
+    else if (named === 'ambiguous') this.#refuseAmbiguous(message);
     else if (named !== undefined) this.#resume(message, named);
     else if (this.#streams === undefined || this.#isAtWrongServer(message)) this.#findServer(message);
     else this.#toServer(message, this.#streams);
@@ -291,6 +292,13 @@ export class RtspSession {
     const { calls } = this.#protocol;
     const call = calls.get(this.#key);
     if (call !== undefined) calls.put({ ...call, ...change });
+  }
+
+  /** At the wrong server, the request would act on another viewer's session. */
+  #refuseAmbiguous(request: TextMessage): void {
+    const cause = new Error('several servers have given this RTSP session ID to the same host');
+    this.#protocol.refusals.drop('unknown-dialog', this.#client, cause);
+    this.#connections.toClient(refusalOf(request, '454 Session Not Found'));
   }
 
   /** Answers a request ourselves. */
