@@ -28,7 +28,7 @@ const burstServer = `const frame = Buffer.concat([Buffer.of(36, 0, 3, 232), Buff
 const slowReader = `const [, host, request] = process.argv;
   let bytes = 0;
   const s = require('net').connect({ host, port: 554 }).end(request);
-  s.on('data', ({ length }) => ((bytes += length), s.pause(), setTimeout(() => s.resume(), 100)));
+  s.on('data', ({ length }) => ((bytes += length), s.pause(), setTimeout(() => s.resume(), 20)));
   s.on('end', () => console.log('end after', Math.floor(bytes / 1004), 'frames')).on('error', ({ code }) => console.log(code));`;
 
 async function startSite(): Promise<Site> {
@@ -131,6 +131,7 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'setpriv')))(
       await output(site.server, '-e', burstServer).shows('ready');
       await site.server.run(...words('sara node --service tcp:554'), ...site.common).event('registered');
       await site.startPair(moving);
+      site.client.exec('sh', '-c', 'echo 4096 16384 16384 > /proc/sys/net/ipv4/tcp_rmem');
       await output(site.client, '-e', slowReader, address, options).shows('end after 1000 frames');
     });
 
