@@ -13,7 +13,7 @@ import { table } from './table.ts';
 const root = join(import.meta.dirname, '../..');
 /** Only ends a row that hangs. */
 const rowLimitMs = 20 * 60_000;
-/** Routine rows keep starting processes, and fail at any timeout, so few of them run at once. */
+/** Routine rows keep starting processes, and fail at any timeout, so few of them run at once, and not beside the faults. */
 const routineJobs = 2;
 
 const help = `Runs routine operations and faults over TLS, and lets Prometheus judge them with the shipped alerts: test/README.md.
@@ -59,7 +59,8 @@ await build({
 const failed: string[] = [];
 /** A row needs the CPU mostly while its processes start, so rows start one after the other. */
 let lastStart: Promise<unknown> = Promise.resolve();
-await Promise.all([runAll('routine', Math.min(jobs, routineJobs)), runAll('fault', jobs)]);
+await runAll('routine', Math.min(jobs, routineJobs));
+await runAll('fault', jobs);
 console.log(`\n${values.row.length - failed.length} of ${values.row.length} rows passed`);
 if (failed.length > 0) {
   console.log(`again: npx tsx test/alerts/main.ts ${failed.map((row) => `--row ${row}`).join(' ')}`);
