@@ -205,7 +205,7 @@ groups:
         expr: sum by (pool, server, method) (increase(rserpool_server_call_outcomes_total{outcome="declined"}[5m]))
 
       # A session has had no commit for a minute; if your messages take longer, write more. Or its client has given up, which by default
-      # takes 30 s. Or clients keep leaving sooner, and the server commits nothing at all.
+      # takes 30 s. Or clients keep leaving sooner, and the server neither commits nor throws.
       - record: server:rserpool_commit_stall:seconds
         expr: >-
           max by (pool, server) (
@@ -214,6 +214,7 @@ groups:
             or rserpool_server_uncommitted_age_seconds{session="ended"}
               and min_over_time(rserpool_server_uncommitted_age_seconds{session="ended"}[90s]) > 0
               and ignoring (session) increase(rserpool_server_commits_total[90s]) == 0
+              and ignoring (session) increase(rserpool_server_exceptions_total[3m]) == 0
           )
 
       - alert: CallsFail

@@ -53,6 +53,12 @@ const partnerOf = (instance: string, address = '10.9.0.100:5060'): string =>
   `rserpool_sara_partner_connected{instance="${instance}",address="${address}"}`;
 const refusedStates = (reason: string) => ofServer('refused_states_total', '0x2', `reason="${reason}"`);
 const commitWait = (session: string) => ofServer('uncommitted_age_seconds', '0x2', `session="${session}"`);
+/** Sessions keep ending after 5 s without a commit. */
+const clientsLeave = (commits: string, exceptions: string) => ({
+  [commitWait('ended')]: '0x15 5x5',
+  [ofServer('commits_total', '0x2')]: commits,
+  [ofServer('exceptions_total', '0x2')]: exceptions,
+});
 const lost = 'removals_total{reason="keep-alive-unanswered"}';
 const clientExpiry = 'client_certificate_expiry_timestamp_seconds{identity="client",address="10.0.0.9"}';
 const [many, few] = ['0+1000x20', '0+2x20'];
@@ -157,9 +163,10 @@ const situations: readonly (readonly [
   ['CommitsStall', { [commitWait('open')]: '0x18 30 90' }],
   ['CommitsStall', { [commitWait('ended')]: '0x19 30' }],
   [undefined, { [commitWait('open')]: '40x20' }],
-  ['CommitsStall', { [commitWait('ended')]: '0x15 5x5', [ofServer('commits_total', '0x2')]: '7x20' }],
-  [undefined, { [commitWait('ended')]: '0x15 5x5', [ofServer('commits_total', '0x2')]: many }],
-  [undefined, { [commitWait('ended')]: '0x19 5', [ofServer('commits_total', '0x2')]: '7x20' }],
+  ['CommitsStall', clientsLeave('7x20', '0x20')],
+  ['ServeThrows', clientsLeave('7x20', '0+5x20')],
+  [undefined, clientsLeave('0+5x20', '0x20')],
+  [undefined, { ...clientsLeave('7x20', '0x20'), [commitWait('ended')]: '0x19 5' }],
   ['ProxyStale', { 'rserpool_gateway_stale{pool="orders"}': '0x15 1x5' }],
 ];
 
