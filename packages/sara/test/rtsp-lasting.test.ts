@@ -132,7 +132,7 @@ test('a further takeover spares a connection without requests for as long as its
   const connections = [active.connect(2), active.connect(3), active.connect(4, '10.0.1.8')];
   connections[1]?.ask(options);
   active.standBy();
-  active.dispatcher.resetConnections(true);
+  active.dispatcher.onClosing(true);
   expect(connections.map(({ isReset }) => isReset)).toEqual([false, true, true]);
 
   standby.takeOver();
@@ -191,17 +191,17 @@ test('the standby forgets a session that has ended, or that an older release has
 });
 
 test.each([
-  [true, false, []],
-  [false, true, ['closed']],
+  [true, true, []],
+  [false, false, ['closed']],
 ])(
-  'a dispatcher that ends, with a partner: %s, resets a streaming connection: %s',
+  'a dispatcher that ends, with a partner: %s, resets an idle connection: %s, but never a streaming one',
   (hasPartner, isReset, records) => {
     const test = keeping();
     const [playing, idle] = [test.connect(1), test.connect(2)];
     play(playing);
     stream(test, 1, 'server');
     test.standBy();
-    test.dispatcher.resetConnections(hasPartner);
-    expect([playing.isReset, idle.isReset, test.records]).toEqual([isReset, true, records]);
+    test.dispatcher.onClosing(hasPartner);
+    expect([playing.isReset, idle.isReset, test.records]).toEqual([false, isReset, records]);
   },
 );

@@ -135,13 +135,20 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'setpriv')))(
       await output(site.client, '-e', slowReader, address, options).shows('end after 1000 frames');
     });
 
-    test('by a dispatcher that gets SIGTERM, also without a partner', async () => {
+    test('but not by a dispatcher without a partner that gets SIGTERM', async () => {
       const site = await startSite();
       const dispatcher = site.startDispatcher(site.machines[0], moving);
       await dispatcher.event('active');
-      const isReset = await watch(site.client);
+      const viewer = output(
+        site.client,
+        '-e',
+        `${client} s.on('end', () => console.log('normal end'));`,
+        address,
+        options,
+      );
+      await viewer.shows('ready');
       dispatcher.kill('SIGTERM');
-      await isReset();
+      await viewer.shows('normal end');
       expect((await dispatcher.end()).code).toBe(0);
     });
 

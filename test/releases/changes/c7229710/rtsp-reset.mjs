@@ -1,10 +1,11 @@
-// Corrects 0.7.0: an RTSP dispatcher that ended closed its connections normally, which GStreamer took for a pause, and froze.
+// Corrects 0.7.0: an RTSP dispatcher of a pair that ended closed its connections normally, which GStreamer took for a pause, and froze.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 
-const command = 'sara dispatcher --rtsp --address 127.0.0.1:8554 --json'.split(' ');
+const pair = '--id 1 --listen 127.0.0.1:7001 --partner 127.0.0.1:7002';
+const command = `sara dispatcher --rtsp --address 127.0.0.1:8554 --json ${pair}`.split(' ');
 const dispatcher = spawn(process.execPath, [process.argv[2], ...command], {
   stdio: ['ignore', 'pipe', 'ignore'],
 });
@@ -12,7 +13,7 @@ await once(
   spawn(process.execPath, [process.argv[2], 'registrar'], { stdio: ['ignore', 'pipe', 'ignore'] }).stdout,
   'data',
 );
-for await (const line of createInterface(dispatcher.stdout)) if (line.includes('"started"')) break;
+for await (const line of createInterface(dispatcher.stdout)) if (line.includes('"active"')) break;
 dispatcher.stdout.resume();
 
 const viewer = connect(8554, '127.0.0.1');

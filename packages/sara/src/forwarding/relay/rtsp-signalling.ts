@@ -83,7 +83,7 @@ export class RtspSignalling implements Signalling {
 
   close(): void {
     this.stopListening();
-    this.protocol.resetConnections(this.#resets !== undefined);
+    this.protocol.onClosing(this.#resets !== undefined);
     this.#listener.close();
   }
 

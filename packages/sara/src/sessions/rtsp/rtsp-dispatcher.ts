@@ -97,10 +97,13 @@ export class RtspDispatcher extends Protocol {
     this.#lasting.onActive(this.#copies.live().filter((copy) => !isConnectionEntry(copy)));
   }
 
-  /** This dispatcher is about to close all connections. Some clients would take a normal end for a pause, and wait. */
-  resetConnections(hasPartner: boolean): void {
-    if (!hasPartner) this.#lasting.endAll('closed');
-    for (const reset of this.#resets) reset();
+  /**
+   * This dispatcher is about to close all connections. After a normal end, some clients would connect to its partner, and wait there.
+   * Without a partner they notice the end, and a normal one lets a recorder finish its file.
+   */
+  onClosing(hasPartner: boolean): void {
+    if (hasPartner) for (const reset of this.#resets) reset();
+    else this.#lasting.endAll('closed');
   }
 
   protected endOrphan(call: Call): void {
