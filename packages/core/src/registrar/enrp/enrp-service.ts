@@ -26,6 +26,7 @@ export class EnrpService {
       return;
     }
     const { introductions, mentorHunt, peers } = this.#core.enrp;
+    const isFromSuccessor = !link.isBound && link.peerId !== undefined && link.peerId !== message.senderId;
     if (!link.isBound) {
       if (link.peerId !== message.senderId) peers.expectedPeerReplaced(link);
       link.peerId = message.senderId;
@@ -40,6 +41,7 @@ export class EnrpService {
     }
     if (peer.delayMs === undefined) this.#core.enrp.peerElements.delayMeasured(peer);
     mentorHunt.linkFound(link);
+    if (isFromSuccessor && message.type === 'error') return; // it only says that the peer has restarted with a new identifier
     if (!this.#dispatch(peer, link, message)) {
       this.#core.statistics.unexpectedMessages++;
       this.#core.host.log('debug', 'ENRP message not expected', { type: message.type, senderId: peer.id });
@@ -81,7 +83,9 @@ export class EnrpService {
 
   #refuse(link: EnrpLink, message: EnrpMessage): void {
     const { senderId, receiverId, type } = message;
-    this.#core.statistics.identifiersRefused++;
+    // After a restart with a new identifier, peers call for the old one until the error below reaches them. That is routine.
+    const isForPredecessor = !link.isBound && senderId !== 0 && senderId !== this.#core.id;
+    if (!isForPredecessor) this.#core.statistics.identifiersRefused++;
     this.#core.host.log('debug', 'ENRP identifiers refused', { senderId, receiverId, peerId: link.peerId });
     if (link.hasReportedError || type === 'error') return;
     link.hasReportedError = true;
