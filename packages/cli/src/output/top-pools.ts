@@ -45,9 +45,14 @@ export function poolTable(
   columns: number,
   rows: number,
 ): readonly string[] {
-  const order = columns === Infinity ? printedOrder(components) : titles;
+  const isPrinted = columns === Infinity;
+  // Scripts read the printed table, so it gets no new column from what servers report.
+  const sessions = new Map([
+    ...(isPrinted ? [] : sessionsOfServers(components)),
+    ...sessionsOfUsers(components),
+  ]);
   const linesWithout = (omitted: readonly Omission[], space: number): readonly string[] =>
-    tableLines(poolRows(components, space, omitted), omitted, order);
+    tableLines(poolRows(components, sessions, space, omitted), omitted, isPrinted);
   const fits = (lines: readonly string[]): boolean => lines.every(({ length }) => length <= columns);
   const whole = linesWithout([], rows - 1);
   if (fits(whole)) return whole.slice(0, Math.max(0, rows));
@@ -65,21 +70,13 @@ export function poolTable(
   return [...lines.slice(0, Math.max(0, rows - 1)), ...note].slice(0, Math.max(0, rows));
 }
 
-/** Scripts read the printed table, whose released columns keep their places. Only the sessions that users report have a released one. */
-function printedOrder(components: readonly ComponentView[]): readonly Title[] {
-  const usersReport = sessionsOfUsers(components).size > 0;
-  const last: readonly Title[] = usersReport ? ['ERRORS', 'LATENCY'] : ['ERRORS', 'LATENCY', 'SESSIONS'];
-  return [...titles.filter((title) => !last.includes(title)), ...last];
-}
-
-function tableLines(
-  rows: readonly Row[],
-  omitted: readonly string[],
-  order: readonly Title[],
-): readonly string[] {
-  const shown = order.filter(
+function tableLines(rows: readonly Row[], omitted: readonly string[], isPrinted: boolean): readonly string[] {
+  const shown = titles.filter(
     (title, column) => column < 2 || (!omitted.includes(title) && rows.some((row) => Boolean(row[title]))),
   );
+  // Scripts read the printed table, whose released columns keep their places.
+  const isLast = (title: Title): number => Number(title === 'ERRORS' || title === 'LATENCY');
+  if (isPrinted) shown.sort((one, other) => isLast(one) - isLast(other));
   const cells = rows.map((row) => shown.map((title) => row[title] ?? ''));
   return tableText(shown, cells).split('\n');
 }
@@ -87,6 +84,7 @@ function tableLines(
 /** Each pool gets as many lines as the others. Failing and slow servers come first, since they look idle, and then the busiest. */
 function poolRows(
   components: readonly ComponentView[],
+  sessions: ReadonlyMap<string, number>,
   space: number,
   omitted: readonly Omission[],
 ): readonly Row[] {
@@ -97,14 +95,12 @@ function poolRows(
     pools.set(component.pool, pool);
     pool.push(component);
   }
-  const ofUsers = sessionsOfUsers(components);
-  const sessionsOf = ({ name, server }: ComponentView): number => ofUsers.get(name) ?? server?.sessions ?? 0;
   const rank = ({ load = 0, server }: ComponentView): number => load + (server?.trouble ? 2 : 0);
   const servers = Math.max(0, Math.floor(space / pools.size) - 1);
   return Array.from(pools, ([pool, elements]): Row[] => {
     const loads = elements.flatMap(({ load }) => load ?? []);
     const load = loads.length === 0 ? undefined : loads.reduce((sum, one) => sum + one, 0) / loads.length;
-    const all = elements.reduce((sum, element) => sum + sessionsOf(element), 0);
+    const all = elements.reduce((sum, { name }) => sum + (sessions.get(name) ?? 0), 0);
     const busiest = elements.toSorted((one, other) => rank(other) - rank(one)).slice(0, servers);
     return [
       {
@@ -113,7 +109,7 @@ function poolRows(
         LOAD: loadText(load, omitted),
         SESSIONS: sessionsText(all),
       },
-      ...busiest.map((element) => serverRow(element, sessionsOf(element), omitted)),
+      ...busiest.map((element) => serverRow(element, sessions.get(element.name) ?? 0, omitted)),
     ];
   }).flat();
 }
@@ -133,6 +129,10 @@ function serverRow(element: ComponentView, sessions: number, omitted: readonly O
     LABELS: server?.labels,
     'CERTIFICATE EXPIRES': server?.certificateExpiry,
   };
+}
+
+function sessionsOfServers(components: readonly ComponentView[]): ReadonlyMap<string, number> {
+  return new Map(components.map(({ name, server }) => [name, server?.sessions ?? 0]));
 }
 
 /** Sessions with each element, as far as users report them. */
