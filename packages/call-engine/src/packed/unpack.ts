@@ -39,6 +39,20 @@ function isAssignable(key: string): boolean {
   return !(code >= 0x30 && code <= 0x39) && !(key in Object.prototype);
 }
 
+type RecordConstructor = new () => Record<string, unknown>;
+
+/**
+ * By the number of keys. In V8, `{}` has room for four properties, and keeps more in a second allocation. The objects of a constructor get
+ * the room that they need, as those of JSON.parse do. They are plain objects, since their prototype is Object.prototype.
+ */
+const recordConstructors = Array.from({ length: 17 }, () => {
+  function PlainObject(): void {
+    // its caller adds the properties
+  }
+  PlainObject.prototype = Object.prototype;
+  return PlainObject as unknown as RecordConstructor;
+});
+
 const maxKeysWithoutModel = 16;
 
 /** V8 turns a record that gets many keys by assignment into a hash table, unless it already knows an object with those keys. */
@@ -157,7 +171,8 @@ class Unpacker {
   #record(tag: number): object {
     const shape = tag === format.newShapeTag ? this.#newShape() : this.#knownShape(tag);
     this.#enter(shape.jsonBytes);
-    const record: Record<string, unknown> = {};
+    const Sized = recordConstructors[shape.keys.length];
+    const record: Record<string, unknown> = Sized === undefined ? {} : new Sized();
     if (shape.isAssignable) for (const key of shape.keys) record[key] = this.#value();
     else for (const key of shape.keys) addMember(record, key, this.#value());
     this.#depth--;
