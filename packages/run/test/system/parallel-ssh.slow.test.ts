@@ -60,7 +60,11 @@ describe.skipIf(lacks(missingProgram('parallel'), missingSshd()))(
     test('without --here, a run says once which settings stay behind', async () => {
       const line = '. venv/bin/activate; export OMP_NUM_THREADS=1; P -j2 true ::: a b c';
       const { stderr } = await here.ours(line, ['-S', login]);
-      expect(stderr.match(/do not get your .*OMP_NUM_THREADS, PATH, .*VIRTUAL_ENV; --here/g)).toHaveLength(1);
+      const notices = [...stderr.matchAll(/do not get your (.*); --here/g)];
+      // The machine that runs this test may have more such settings.
+      expect(notices.map(([, names]) => names?.split(', '))).toEqual([
+        expect.arrayContaining(['OMP_NUM_THREADS', 'PATH', 'VIRTUAL_ENV']),
+      ]);
     });
 
     test.each(differing)('differs, and says so: %s', async (line) => {
