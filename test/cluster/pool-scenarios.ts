@@ -1,5 +1,6 @@
 // Kubernetes: the pool of deploy/kubernetes.yaml is installed, and then each of its parts is cut off or replaced.
 import { deepEqual, equal, match, ok, rejects } from 'node:assert/strict';
+import { lookup } from 'node:dns/promises';
 import { readFileSync } from 'node:fs';
 import { Calls } from './calls.ts';
 import { buildImage } from './docker.ts';
@@ -109,6 +110,14 @@ async function cutOff(calls: Calls): Promise<void> {
   const [registrars, servers] = await Promise.all([pods('registrar'), pods('orders')]);
   for (const each of [registrars, servers])
     ok(each.some(staysConnected) && !each.every(staysConnected), 'all are on one node');
+  // A new client knows only what DNS says, and CoreDNS may have cached an answer from when the first registrar was alone.
+  await until('DNS lists every registrar', async () => {
+    const found = await lookup('registrar.default.svc.cluster.local', { all: true });
+    deepEqual(
+      found.map(({ address }) => address).sort(),
+      registrars.map(({ status }) => status.podIP).sort(),
+    );
+  });
   const { failovers } = calls.tally;
   await shell('ip link set node-2 down');
   try {
