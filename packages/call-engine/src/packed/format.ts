@@ -38,3 +38,9 @@ export const maxShapes = 1_024;
 export function isPackableTime(timeMs: number): boolean {
   return timeMs >= -62_167_219_200_000 && timeMs < 253_402_300_800_000;
 }
+
+/** Such a key may be an array index, which V8 stores apart from an object's other properties. */
+export function beginsWithDigit(key: string): boolean {
+  const code = key.charCodeAt(0);
+  return code >= 0x30 && code <= 0x39;
+}

@@ -23,7 +23,21 @@ export interface Packed {
 }
 
 /** Roughly the time that the packed form saves over JSON on both sides, in units of 30 ns. */
-const gainOf = { result: -32, newKey: -3, repeatedKey: 2, item: -1, float: 3, date: 50 };
+const gainOf = {
+  result: -32,
+  newKey: -8,
+  repeatedKey: 2,
+  /** The decoder cannot simply assign an index. */
+  repeatedIndexKey: -6,
+  item: -1,
+  float: 3,
+  date: 50,
+  /** One character beyond ASCII slows the whole text down. */
+  unitOfNonAsciiText: -1 / 16,
+};
+
+const gainOfRepeatedKey = (key: string): number =>
+  format.beginsWithDigit(key) ? gainOf.repeatedIndexKey : gainOf.repeatedKey;
 
 /** Made once, since a stack trace would take longer than most attempts. */
 const notPackable = new Error('not a tree of plain data');
@@ -50,7 +64,8 @@ class Packer {
   readonly #view: DataView;
   readonly #types: PackOptions['types'];
   readonly #arrayProperties: PackOptions['arrayProperties'];
-  readonly #seen = new Set<object>();
+  /** The objects that contain no other object. Any object that occurs twice repeats one of these, and a cycle exceeds the depth. */
+  readonly #leaves = new Set<object>();
   readonly #shapes = new ShapeTree();
   readonly #size = new JsonSize();
   #at = format.offsetBytes;
@@ -75,6 +90,7 @@ class Packer {
     const text = borrowUtf8(this.#text);
     if (structureBytes + text.length > maxValueBytes || !this.#size.fits(this.#text, text.length))
       return undefined;
+    if (text.length > this.#text.length) this.#gain += this.#text.length * gainOf.unitOfNonAsciiText;
     this.#view.setUint32(0, structureBytes, true);
     const data = allocate(structureBytes + text.length);
     data.set(new Uint8Array(this.#view.buffer, 0, structureBytes));
@@ -126,8 +142,8 @@ class Packer {
   }
 
   #object(value: object, pathBytes: number): void {
-    const { size } = this.#seen;
-    if (this.#types.isProxy(value) || this.#seen.add(value).size === size) throw notPackable;
+    if (this.#types.isProxy(value)) throw notPackable;
+    const leavesBefore = this.#leaves.size;
     if (++this.#depth > format.maxPackedDepth || this.#size.knownBytes > maxValueBytes) throw notPackable;
     const prototype: unknown = Object.getPrototypeOf(value);
     if (Array.isArray(value)) {
@@ -137,6 +153,8 @@ class Packer {
     else if (prototype === datePrototype) this.#date(value as Date, pathBytes);
     else if (prototype === null) this.#bareRecord(value, pathBytes);
     else throw notPackable;
+    const isLeaf = this.#leaves.size === leavesBefore;
+    if (isLeaf && this.#leaves.add(value).size === leavesBefore) throw notPackable;
     this.#depth--;
   }
 
@@ -224,12 +242,13 @@ class Packer {
     if (shape.id >= 0) {
       this.#byte(format.recordTag);
       this.#count(shape.id);
-      this.#gain += keys.length * gainOf.repeatedKey;
+      this.#gain += shape.gain;
       return shape;
     }
     shape.id = this.#shapeCount++;
     this.#gain += keys.length * gainOf.newKey;
     shape.keyBytes = keys.map(keyBytesOf);
+    shape.gain = keys.reduce((sum, key) => sum + gainOfRepeatedKey(key), 0);
     this.#byte(format.newShapeTag);
     this.#count(keys.length);
     for (const key of keys) {

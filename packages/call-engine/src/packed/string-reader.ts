@@ -9,18 +9,20 @@ const minSlicedLength = 'Bun' in globalThis ? 2 : 13;
 const maxSharedLength = 10;
 /** The short strings that were read last, by their hash. The size is a power of two. */
 const sharedStrings = Array.from({ length: 4_096 }, () => '');
-const beyondLatin1 = /[^\0-\xff]/g;
+const beyondLatin1 = /[^\0-\xff]/;
+/** The arguments of `String.fromCharCode` for each length up to 64. A decoder is faster for longer strings. */
+const unitsByLength = Array.from({ length: 65 }, (_, length) => Array.from({ length }, () => 0));
 
 /** Reads consecutive parts of a text. */
 export class StringReader {
   readonly #text: string;
+  /** Whether the text takes two bytes for each character. */
+  readonly #isWide: boolean;
   #at = 0;
-  /** A part of the text that has only Latin-1, with one byte for each character. */
-  #narrow = '';
-  #narrowStart = 0;
 
   constructor(text: string) {
     this.#text = text;
+    this.#isWide = beyondLatin1.test(text);
   }
 
   get unitsLeft(): number {
@@ -30,35 +32,31 @@ export class StringReader {
   /** @param length in UTF-16 units, at most {@link unitsLeft} */
   read(length: number): string {
     const start = this.#at;
-    this.#at += length;
-    const isNarrow = this.#at <= this.#narrowStart + this.#narrow.length || this.#findNarrow(start);
-    return isNarrow
-      ? partOf(this.#narrow, start - this.#narrowStart, length)
-      : partOf(this.#text, start, length);
+    const end = (this.#at += length);
+    if (length > maxSharedLength) return this.#copy(start, end);
+    const text = this.#text;
+    let hash = 0;
+    for (let at = start; at < end; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
+    const slot = (hash ^ (hash >>> 16)) & (sharedStrings.length - 1);
+    const known = sharedStrings[slot] ?? '';
+    if (known.length === length && standsAt(known, text, start)) return known;
+    return (sharedStrings[slot] = this.#copy(start, end));
   }
 
-  /** @returns false if the string that begins at `start` has a character beyond Latin-1 */
-  #findNarrow(start: number): boolean {
-    const text = this.#text;
-    beyondLatin1.lastIndex = start;
-    const end = beyondLatin1.test(text) ? beyondLatin1.lastIndex - 1 : text.length;
-    if (end < this.#at) return false;
-    // A decoder chooses the narrowest form.
-    this.#narrow = end - start === text.length ? text : decodeUtf8(borrowUtf8(text.substring(start, end)));
-    this.#narrowStart = start;
-    return true;
+  #copy(start: number, end: number): string {
+    return this.#isWide ? narrowestCopyOfPart(this.#text, start, end) : copyOfPart(this.#text, start, end);
   }
 }
 
-function partOf(text: string, start: number, length: number): string {
-  const end = start + length;
-  if (length > maxSharedLength) return copyOfPart(text, start, end);
-  let hash = 0;
-  for (let at = start; at < end; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
-  const slot = (hash ^ (hash >>> 16)) & (sharedStrings.length - 1);
-  const known = sharedStrings[slot] ?? '';
-  if (known.length === length && standsAt(known, text, start)) return known;
-  return (sharedStrings[slot] = copyOfPart(text, start, end));
+/** `String.fromCharCode` and a decoder take one byte for each character if they can. */
+function narrowestCopyOfPart(text: string, start: number, end: number): string {
+  const units = unitsByLength[end - start];
+  if (units !== undefined) {
+    for (let at = start; at < end; at++) units[at - start] = text.charCodeAt(at);
+    return String.fromCharCode(...units);
+  }
+  const part = text.substring(start, end);
+  return beyondLatin1.test(part) ? copyOfPart(text, start, end) : decodeUtf8(borrowUtf8(part));
 }
 
 function standsAt(part: string, text: string, start: number): boolean {

@@ -35,8 +35,7 @@ interface Shape {
 
 /** An assignment would run an inherited setter such as that of `__proto__`, fail on a frozen prototype, or take much memory for an index. */
 function isAssignable(key: string): boolean {
-  const code = key.charCodeAt(0);
-  return !(code >= 0x30 && code <= 0x39) && !(key in Object.prototype);
+  return !format.beginsWithDigit(key) && !(key in Object.prototype);
 }
 
 type RecordConstructor = new () => Record<string, unknown>;

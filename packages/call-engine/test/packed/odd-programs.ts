@@ -103,12 +103,22 @@ const oddValues: Record<string, (events: string[]) => unknown> = {
   'an instance': () => new Row(),
   'a shared record': () => Array<object>(2).fill({}),
   'a shared date': () => Array<object>(2).fill(new Date(1)),
+  'a shared record with members': () => Array<object>(2).fill({ tags: ['a'], stock: { shop: 1 } }),
+  'a record beside its own member': () => {
+    const stock = { shop: 1 };
+    return [{ stock }, stock];
+  },
   'a cycle': () => {
     const items: unknown[] = [];
     items.push(items);
     return items;
   },
   'half a surrogate pair': () => '\ud83d',
+  'strings of many lengths beside an emoji': () =>
+    [10, 11, 64, 65, 5_000].flatMap((length) =>
+      ['a', 'é', '€', '😀', '\ufeff'].map((first) => first.padEnd(length, 'x')),
+    ),
+  'a pair in two long strings': () => ['\ud83d'.padStart(200), '\ude00'.padEnd(200)],
   'a pair in two strings': () => ['\ud83d', '\ude00'],
   'a pair in a key and its value': () => ({ '\ud83d': '\ude00' }),
   'a dictionary': () => Object.fromEntries(Array.from({ length: 200 }, (_, index) => [`key${index}`, index])),

@@ -19,7 +19,7 @@ function keptStringsRetainNoResult(): void {
   const results = 100;
   for (const letter of ['a', '€']) {
     const parts = (index: number) =>
-      [1, 2, 5, 12, 13, 40, 500].map((length) => `${index}`.padEnd(length, letter));
+      [1, 2, 5, 12, 13, 40, 65, 500].map((length) => `${index}`.padEnd(length, letter));
     // The compiled decoder has to copy too.
     for (let index = 0; index < 20_000; index++) unpack(packed(parts(index)));
     const beforeBytes = usedBytes();

@@ -4,7 +4,9 @@ import { callMessage, readReply } from '../../src/call-messages.ts';
 import { ResultPacker } from '../../src/server/result-packer.ts';
 import { shortMessage } from '../../src/short-heads.ts';
 
-const rows = Array.from({ length: 20 }, (_, id) => ({ id, at: new Date(id) }));
+const listOf = <Item>(length: number, itemOf: (id: number) => Item) =>
+  Array.from({ length }, (_, id) => itemOf(id));
+const rows = listOf(20, (id) => ({ id, at: new Date(id) }));
 const newPacker = () => new ResultPacker({ types, arrayProperties: 'ignore' });
 
 /** How many results go without an attempt, before rows are packed again. */
@@ -17,6 +19,9 @@ function pauseOf(packer: ResultPacker, method: string): number {
 test.each([
   ['cannot be packed', new Map()],
   ['gains nothing', { ok: true }],
+  ['is a dictionary', Object.fromEntries(listOf(100, (id) => [`user ${id}`, { id, name: 'Ann', age: 30 }]))],
+  ['has integer keys', listOf(100, (id) => ({ 2026: id, 2027: id }))],
+  ['is mostly text beyond ASCII', listOf(100, (id) => ({ id, body: '😀'.padEnd(400) }))],
 ])('a result that %s pauses only its own method', (_, result) => {
   const packer = newPacker();
   packer.pack('odd', result);
