@@ -43,6 +43,8 @@ export interface Timing {
   readonly warmUpMs: number;
   readonly rounds: number;
   readonly roundMs: number;
+  /** How often all processes are started and all rounds are run. A process can stay a fifth slower than its twin. Default: 1. */
+  readonly starts?: number;
 }
 
 interface Subject {
@@ -150,21 +152,16 @@ export function compareCosts(
   return comparison.usesTwoHosts ? onTwoHosts(compare) : compare(loopback);
 }
 
-async function compareOn(
+/** Starts the systems once. @returns for each load, the costs of each system in each round */
+async function measureLoads(
   hosts: Hosts,
-  { systems: wanted, baselines, loads, skipsClient, timeFactor = 1, warmUpFactor = 1 }: Comparison,
+  names: readonly Contender[],
+  { loads, skipsClient, timeFactor = 1, warmUpFactor = 1 }: Comparison,
   { warmUpMs, rounds, roundMs }: Timing,
-  print: (result: object) => void,
-): Promise<void> {
-  const names = wanted.filter((name) => {
-    const reason = whyCannotRun(systemOf(name));
-    if (reason !== undefined) print({ skipped: reason });
-    return reason === undefined;
-  });
-  if (names.length === 0 || loads.length === 0) return;
-  if (names.some((name) => systems[systemOf(name)].isRival)) installRivals();
+): Promise<Cost[][][]> {
   const ports = await freePorts(names.length);
   const subjects = await Promise.all(names.map((name, index) => start(name, ports[index] ?? 0, hosts)));
+  const costsOfLoads = [];
   for (const load of loads) {
     for (const subject of subjects)
       await costOfCall(subject, { ...load, durationMs: timeFactor * warmUpFactor * warmUpMs });
@@ -174,6 +171,34 @@ async function compareOn(
         costs[index]?.push(
           await costOfCall(subject, { ...load, durationMs: timeFactor * roundMs }, skipsClient),
         );
+    costsOfLoads.push(costs);
+  }
+  for (const { client, server, daemon } of subjects) {
+    await client.stop();
+    await server.stop();
+    daemon?.kill('SIGTERM');
+  }
+  return costsOfLoads;
+}
+
+async function compareOn(
+  hosts: Hosts,
+  comparison: Comparison,
+  timing: Timing,
+  print: (result: object) => void,
+): Promise<void> {
+  const { systems: wanted, baselines, loads } = comparison;
+  const names = wanted.filter((name) => {
+    const reason = whyCannotRun(systemOf(name));
+    if (reason !== undefined) print({ skipped: reason });
+    return reason === undefined;
+  });
+  if (names.length === 0 || loads.length === 0) return;
+  if (names.some((name) => systems[systemOf(name)].isRival)) installRivals();
+  const runs: Cost[][][][] = [];
+  while (runs.length < (timing.starts ?? 1)) runs.push(await measureLoads(hosts, names, comparison, timing));
+  for (const [loadIndex, load] of loads.entries()) {
+    const costs = names.map((_, index) => runs.flatMap((run) => run[loadIndex]?.[index] ?? []));
     const figures = (measure: keyof Cost): object =>
       figuresOf(
         names,
@@ -181,10 +206,5 @@ async function compareOn(
         costs.map((all) => all.map((cost) => cost[measure])),
       );
     print({ ...load, ...figures('cpuUs'), ...(load.atOnce === 1 && { latency: figures('latencyUs') }) });
-  }
-  for (const { client, server, daemon } of subjects) {
-    await client.stop();
-    await server.stop();
-    daemon?.kill('SIGTERM');
   }
 }

@@ -3,6 +3,7 @@
 // The parts are the comparisons below, and `download`, `upload`, `sessions` and `overload`.
 // `results` shows our three transports beside Moleculer and beside themselves in release 0.7.0, as `ratioToRelease`.
 // `--only REGEXP` chooses the systems of the comparisons, and `--loads REGEXP` their lines, such as 'tiny, 20'.
+// `--starts N` repeats the rounds of a comparison with new processes, and reports the medians of all of them.
 // `--against-release` compares each of our systems with itself in release 0.7.0, which is built from git, instead of with the peers.
 // `--against-flags` compares each with itself on the entry point `rserpool`, with `strict`, `unwind` and `strictHooks`.
 // NATS and Redis need Debian's nats-server and redis-server. Except with --short, `web`, `request` and `steps` install their peers with npm
@@ -27,6 +28,7 @@ const { values, positionals } = parseArgs({
     only: { type: 'string' },
     loads: { type: 'string', default: '' },
     rounds: { type: 'string', default: '7' },
+    starts: { type: 'string', default: '1' },
   },
 });
 const {
@@ -135,7 +137,7 @@ await registrar.stop();
 
 const timing = isShort
   ? { warmUpMs: 10, rounds: 1, roundMs: 10 }
-  : { warmUpMs: 1_500, rounds: Number(values.rounds), roundMs: 350 };
+  : { warmUpMs: 1_500, rounds: Number(values.rounds), roundMs: 350, starts: Number(values.starts) };
 const isChosen = (name: string): boolean => new RegExp(only).test(name);
 for (const [part, { ours, peers = [], ...rest }] of Object.entries(comparisons)) {
   if (!wants(part)) continue;

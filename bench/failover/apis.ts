@@ -1,11 +1,10 @@
 // The same counter, whose state survives a failover, as calls and as a message session.
 import { PoolElement, PoolUser } from 'rserpool';
 import { connect, serve } from 'rserpool/rpc';
-import type { Log, ServedSession, TransportName } from 'rserpool';
+import type { Log, NetworkOptions, ServedSession } from 'rserpool';
 
-interface Options {
+interface Options extends Pick<NetworkOptions, 'transport' | 'tls'> {
   readonly registrars: readonly string[];
-  readonly transport: TransportName;
   readonly log: Log;
 }
 

@@ -1,6 +1,6 @@
 // A registrar, a server or a client of the failover benchmark, in its own process. Its argument is a `PartyOptions` as JSON.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Registrar, silent } from 'rserpool';
+import { Registrar, preSharedKeyTls, silent } from 'rserpool';
 import type { TransportName } from 'rserpool';
 import { apis } from './apis.ts';
 import type { ApiName, Client, Counter } from './apis.ts';
@@ -20,7 +20,12 @@ export type Order =
   | { readonly do: 'connect'; readonly clients: number };
 
 const { role, api, transport, address } = JSON.parse(process.argv[2] ?? '') as PartyOptions; // written by run.ts
-const options = { registrars: [address], transport, log: silent };
+const key = Buffer.alloc(32, 1);
+const network =
+  transport === 'tls'
+    ? { tls: preSharedKeyTls({ identity: 'bench', key, keyOf: () => key }) }
+    : { transport };
+const options = { registrars: [address], ...network, log: silent };
 
 /** Sessions that each count up, one request at a time. */
 class Load {
@@ -74,7 +79,7 @@ async function obey(order: Order): Promise<number> {
 process.on('disconnect', () => process.exit());
 if (role === 'registrar') {
   const addresses = { asap: `${address}:0`, enrp: `${address}:0` };
-  process.send?.((await Registrar.start({ ...addresses, transport, log: silent })).asapAddress);
+  process.send?.((await Registrar.start({ ...addresses, ...network, log: silent })).asapAddress);
 } else {
   if (role === 'server') await apis[api].serve(options);
   else process.on('message', (order: Order) => void obey(order).then((answer) => process.send?.(answer)));

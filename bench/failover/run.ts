@@ -1,6 +1,7 @@
-// What `kill -9` of a server costs its clients on the default transport, as a multiple of the cost on TCP. It needs root, for network namespaces.
+// What `kill -9` of a server costs its clients on each transport. It needs root, for network namespaces.
 //   npm run build && npx tsx bench/failover/run.ts [--short] [--rounds 15] [--only REGEXP]
-// It prints a line of JSON for each case and API, such as 'two hosts: calls', with medians. The transports take turns, and only the victim is a new process.
+// It prints a line of JSON for each case and API, such as 'two hosts: calls', with medians. `ratio` is SCTP's over TCP's.
+// The transports take turns, and only the victim is a new process.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -96,7 +97,7 @@ const cases: Record<string, Case> = {
   'first request': firstRequest(1),
 };
 
-const transports: readonly TransportName[] = ['sctp-udp', 'tcp'];
+const transports: readonly TransportName[] = ['tls', 'tcp', 'sctp-udp'];
 
 /** Bundles the parties' program. The kernel needs three times as long to end a process with a TypeScript loader, which would hide our delay. */
 function bundledParty(): URL {
@@ -158,12 +159,12 @@ if (skipped !== undefined) print({ skipped });
 for (const [name, each] of skipped === undefined ? Object.entries(cases) : []) {
   for (const api of ['calls', 'messages'] as const) {
     if (!new RegExp(values.only).test(`${name}: ${api}`)) continue;
-    const [ours = [], tcp = []] = await measureCase(each, api);
+    const [tls = [], tcp = [], sctp = []] = await measureCase(each, api);
     const figuresOf = (timesMs: number[]): object => ({
       medianMs: Math.round(median(timesMs)),
       rangeMs: [Math.min(...timesMs), Math.max(...timesMs)].map(Math.round),
     });
-    const ratio = Number((median(ours) / median(tcp)).toFixed(1));
-    print({ case: name, api, 'sctp-udp': figuresOf(ours), tcp: figuresOf(tcp), ratio });
+    const ratio = Number((median(sctp) / median(tcp)).toFixed(1));
+    print({ case: name, api, tls: figuresOf(tls), tcp: figuresOf(tcp), 'sctp-udp': figuresOf(sctp), ratio });
   }
 }
