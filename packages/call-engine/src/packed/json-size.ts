@@ -12,6 +12,9 @@ const plainKey = /^[ !#-[\]-~]*$/;
 const escaped = /["\\\0-\x1f]/;
 const surrogatePair = /[\ud800-\udbff]/g;
 
+/** Holds the floats of one value at a time, and more than fit into a message. Memory is taken only as far as it is written. */
+let floatScratch: Float64Array | undefined;
+
 export function integerBytes(integer: number): number {
   let sizeBytes = integer < 0 ? 2 : 1;
   for (let limit = 10, rest = Math.abs(integer); rest >= limit; limit *= 10) sizeBytes++;
@@ -30,7 +33,8 @@ export function keyBytesOf(key: string): number {
 export class JsonSize {
   /** Of all but the floats and the characters of strings. Those take longer to measure, and are measured only near the limit. */
   knownBytes = '\t![]'.length;
-  readonly #floats: number[] = [];
+  readonly #floats = (floatScratch ??= new Float64Array(maxValueBytes / Float64Array.BYTES_PER_ELEMENT));
+  #floatCount = 0;
 
   /** @param pathBytes of the path in a note, without its brackets */
   addNote(type: string, pathBytes: number): void {
@@ -43,7 +47,7 @@ export class JsonSize {
   }
 
   addFloat(float: number, pathBytes: number): void {
-    this.#floats.push(float);
+    this.#floats[this.#floatCount++] = float;
     if (float === 0) this.addNote('-0', pathBytes);
     else if (!Number.isFinite(float)) this.addNote('"number"', pathBytes); // the value is in quotes too
   }
@@ -54,11 +58,12 @@ export class JsonSize {
    */
   fits(text: string, textBytes: number): boolean {
     const roomBytes = maxValueBytes - this.knownBytes;
-    const mostFloatBytes = maxFloatBytes * this.#floats.length;
+    const mostFloatBytes = maxFloatBytes * this.#floatCount;
     if (maxUnitBytes * text.length + mostFloatBytes <= roomBytes) return true;
     const stringBytes = textBytes + escapeBytes(text, textBytes);
     if (stringBytes + mostFloatBytes <= roomBytes) return true;
-    return stringBytes + this.#floats.reduce((sum, float) => sum + String(float).length, 0) <= roomBytes;
+    const floats = this.#floats.subarray(0, this.#floatCount);
+    return stringBytes + floats.reduce((sum, float) => sum + String(float).length, 0) <= roomBytes;
   }
 }
 

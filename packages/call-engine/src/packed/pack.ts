@@ -27,17 +27,14 @@ const gainOf = {
   result: -32,
   newKey: -8,
   repeatedKey: 2,
-  /** The decoder cannot simply assign an index. */
-  repeatedIndexKey: -6,
+  /** The decoder needs more time and more memory than JSON.parse for objects with such keys. */
+  shapeWithIndex: -Infinity,
   item: -1,
   float: 3,
   date: 50,
   /** One character beyond ASCII slows the whole text down. */
   unitOfNonAsciiText: -1 / 16,
 };
-
-const gainOfRepeatedKey = (key: string): number =>
-  format.beginsWithDigit(key) ? gainOf.repeatedIndexKey : gainOf.repeatedKey;
 
 /** Made once, since a stack trace would take longer than most attempts. */
 const notPackable = new Error('not a tree of plain data');
@@ -242,13 +239,12 @@ class Packer {
     if (shape.id >= 0) {
       this.#byte(format.recordTag);
       this.#count(shape.id);
-      this.#gain += shape.gain;
+      this.#gain += keys.length * gainOf.repeatedKey;
       return shape;
     }
     shape.id = this.#shapeCount++;
-    this.#gain += keys.length * gainOf.newKey;
+    this.#gain += keys.some(format.beginsWithDigit) ? gainOf.shapeWithIndex : keys.length * gainOf.newKey;
     shape.keyBytes = keys.map(keyBytesOf);
-    shape.gain = keys.reduce((sum, key) => sum + gainOfRepeatedKey(key), 0);
     this.#byte(format.newShapeTag);
     this.#count(keys.length);
     for (const key of keys) {

@@ -7,8 +7,6 @@ export class Shape {
   id = -1;
   /** Of each key in JSON, with its quotes. Set together with `id`. */
   keyBytes: readonly number[] = [];
-  /** The time that each further record with these keys saves over JSON. Set together with `id`. */
-  gain = 0;
   firstChild: Shape | undefined = undefined;
   readonly sibling: Shape | undefined;
 

@@ -45,11 +45,14 @@ type RecordConstructor = new () => Record<string, unknown>;
  * the room that they need, as those of JSON.parse do. They are plain objects, since their prototype is Object.prototype.
  */
 const recordConstructors = Array.from({ length: 17 }, () => {
-  function PlainObject(): void {
-    // its caller adds the properties
-  }
-  PlainObject.prototype = Object.prototype;
-  return PlainObject as unknown as RecordConstructor;
+  // Node prints this function's name for an object whose prototype was removed.
+  const { Object: construct } = {
+    Object: function (): void {
+      // its caller adds the properties
+    },
+  };
+  construct.prototype = Object.prototype;
+  return construct as unknown as RecordConstructor;
 });
 
 const maxKeysWithoutModel = 16;
@@ -60,6 +63,22 @@ function modelOf(keys: readonly string[]): object | undefined {
   const model = {};
   for (const key of keys) define(model, key, null);
   return model;
+}
+
+const isNumber = (item: unknown): item is number => typeof item === 'number';
+
+/**
+ * V8 keeps floats in 8 bytes instead of 24 only if the code that fills their array has never stored anything but numbers.
+ * @returns a copy of an array of numbers that has a float, or else the array itself
+ */
+function withUnboxedFloats(items: unknown[]): unknown[] {
+  if (!items.every(isNumber) || items.every((number) => (number | 0) === number)) return items;
+  const floats = new Array<number>(items.length);
+  for (let index = 0; index < items.length; index++) {
+    if (index in floats) return items; // a prototype has this index
+    floats[index] = items[index] ?? 0;
+  }
+  return floats;
 }
 
 /** A date's text, and the shortest note. */
@@ -164,7 +183,7 @@ class Unpacker {
       else items[index] = item;
     }
     this.#depth--;
-    return items;
+    return withUnboxedFloats(items);
   }
 
   #record(tag: number): object {

@@ -31,7 +31,8 @@ export function describe(value: unknown, seen = new Map<unknown, number>()): unk
     return [key, attributes, describe(member, seen)];
   });
   const content = types.isDate(value) ? value.getTime() : kind < 0 && inspect(value, { depth: 9 });
-  return [kind, Object.isExtensible(value), content, properties];
+  const printedName = kind === 0 && inspect(value, { depth: -1 });
+  return [kind, printedName, Object.isExtensible(value), content, properties];
 }
 
 /** Changes built-ins. @returns how to undo that */

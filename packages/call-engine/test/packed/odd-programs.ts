@@ -203,7 +203,10 @@ const settings: Record<string, Setting> = {
 };
 
 /** Also has the index 777. */
-const longRows = (): object => [{ rows: rows() }, Array.from({ length: 800 }, () => 0)];
+const longRows = (): object => [
+  { rows: rows() },
+  ...[0, 0.5].map((item) => Array.from({ length: 800 }, () => item)),
+];
 
 export const oddPrograms: Record<string, Case> = {
   ...Object.fromEntries(

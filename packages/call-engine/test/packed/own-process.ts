@@ -46,6 +46,7 @@ function keptResultsTakeLittleMoreMemoryThanJson(): void {
       currency: 'EUR',
       role: 'customer',
     })),
+    floats: rows((id) => [id + 0.5, 1.7e12 + id, id, id / 7, id / 3, id / 9]),
     'one emoji': rows((id) => ({
       id,
       title: id === 0 ? '😀' : 'Größe',

@@ -20,7 +20,7 @@ test.each([
   ['cannot be packed', new Map()],
   ['gains nothing', { ok: true }],
   ['is a dictionary', Object.fromEntries(listOf(100, (id) => [`user ${id}`, { id, name: 'Ann', age: 30 }]))],
-  ['has integer keys', listOf(100, (id) => ({ 2026: id, 2027: id }))],
+  ['has integer keys', listOf(100, (id) => ({ at: new Date(id), stars: { 1: id, 5: id } }))],
   ['is mostly text beyond ASCII', listOf(100, (id) => ({ id, body: '😀'.padEnd(400) }))],
 ])('a result that %s pauses only its own method', (_, result) => {
   const packer = newPacker();
