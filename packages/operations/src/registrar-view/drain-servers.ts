@@ -98,7 +98,7 @@ function chooseServers(all: readonly ServerEntry[], order: DrainOrder): readonly
   if (unwilling.length > 0)
     throw new OperationError(
       ErrorCode.accessDenied,
-      `nothing was drained, because ${listText(unwilling)} cannot be: a server needs a credential, an access file or --allow-drain, and it and the registrars need release 0.2`,
+      `nothing was drained, because ${listText(unwilling)} cannot be drained: a server needs a credential, an access file, or the option allowDrain (--allow-drain); it and the registrars also need release 0.2 or later`,
     );
   const served = new Set(
     all
