@@ -76,6 +76,8 @@ const comparisons: Record<string, Part> = {
     usesTwoHosts: true,
     loads: [
       ...loadsOf('tiny', 20, 1),
+      // Before the large answers. After those, V8 can keep running full collections for a client's Buffers, in any release.
+      ...loadsOf('cart of 50', 20, 1),
       ...loadsOf('list 2 kB', 20, 1),
       ...loadsOf('list 100 kB', 1),
       ...loadsOf('list 900 kB', 1),
@@ -83,7 +85,6 @@ const comparisons: Record<string, Part> = {
       ...loadsOf('orders 100 kB', 1),
       ...loadsOf('unpackable 100 kB', 1),
       ...loadsOf('text 500 kB', 1),
-      ...loadsOf('cart of 50', 20, 1),
     ],
   },
   state: {
