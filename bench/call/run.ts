@@ -1,7 +1,7 @@
 // Calls: their CPU time beside other systems, many sessions, and overload.
 //   npm run build && npx tsx bench/call/run.ts [PART...] [--short] [--sessions 1000000]
 // The parts are the comparisons below, and `download`, `upload`, `sessions` and `overload`.
-// `results` shows our three transports beside Moleculer and beside themselves in release 0.7.0, as `ratioToRelease`.
+// `results` and `cart` show our three transports beside Moleculer and beside themselves in release 0.7.0, as `ratioToRelease`.
 // `--only REGEXP` chooses the systems of the comparisons, and `--loads REGEXP` their lines, such as 'tiny, 20'.
 // `--starts N` repeats the rounds of a comparison with new processes, and reports the medians of all of them.
 // `--against-release` compares each of our systems with itself in release 0.7.0, which is built from git, instead of with the peers.
@@ -53,6 +53,13 @@ interface Part extends Omit<Comparison, 'systems'> {
   readonly peers?: readonly Contender[];
 }
 
+const besideRelease = {
+  ours: ['default', 'tcp', 'tls'],
+  peers: ['default in 0.7', 'tcp in 0.7', 'tls in 0.7', 'moleculer'],
+  baselines: ['moleculer'],
+  usesTwoHosts: true,
+} as const;
+
 const comparisons: Record<string, Part> = {
   payloads: {
     ours: ['default', 'tcp', 'tls'],
@@ -70,14 +77,9 @@ const comparisons: Record<string, Part> = {
     ],
   },
   results: {
-    ours: ['default', 'tcp', 'tls'],
-    peers: ['default in 0.7', 'tcp in 0.7', 'tls in 0.7', 'moleculer'],
-    baselines: ['moleculer'],
-    usesTwoHosts: true,
+    ...besideRelease,
     loads: [
       ...loadsOf('tiny', 20, 1),
-      // Before the large answers. After those, V8 can keep running full collections for a client's Buffers, in any release.
-      ...loadsOf('cart of 50', 20, 1),
       ...loadsOf('list 2 kB', 20, 1),
       ...loadsOf('list 100 kB', 1),
       ...loadsOf('list 900 kB', 1),
@@ -87,6 +89,8 @@ const comparisons: Record<string, Part> = {
       ...loadsOf('text 500 kB', 1),
     ],
   },
+  // In processes of its own. In every release, a cart and large answers slow each other down for the rest of a run.
+  cart: { ...besideRelease, loads: loadsOf('cart of 50', 20, 1) },
   state: {
     ours: ['session', 'beside 500 kB'],
     baselines: ['session'],
