@@ -46,13 +46,13 @@ type RecordConstructor = new () => Record<string, unknown>;
  */
 const recordConstructors = Array.from({ length: 17 }, () => {
   // Node prints this function's name for an object whose prototype was removed.
-  const { Object: construct } = {
+  const named: Record<'Object', () => void> = {
     Object: function (): void {
       // its caller adds the properties
     },
   };
-  construct.prototype = Object.prototype;
-  return construct as unknown as RecordConstructor;
+  named.Object.prototype = Object.prototype;
+  return named.Object as unknown as RecordConstructor;
 });
 
 const maxKeysWithoutModel = 16;
