@@ -113,6 +113,14 @@ test("a program without tokens may pass its own 'position', as in release 0.7, b
   expect(() => session.save()).toThrow('[invalid-argument] position: expected');
 });
 
+test("names close to 'from' and 'resumable' only give a warning, as in release 0.7", async () => {
+  warned.clear();
+  const [serverOptions, sessionOptions]: object[] = [{ resumeable: true }, { form: 'signup' }];
+  const { open } = await startCommitPool(serverOptions);
+  expect(await ask(await open(sessionOptions), 'a')).toBe('a');
+  expect([...warned].map((text) => /no option '(\w+)'/.exec(text)?.[1])).toEqual(['resumeable', 'form']);
+});
+
 test.each(['saved', 'resumed'])('an invalid position sends nothing in a %s session', async (kind) => {
   const { open } = await startCommitPool();
   const first = await open();

@@ -8,12 +8,20 @@ export function asksForCommits(options: unknown): boolean {
   return isRecord(options) && Object.hasOwn(options, 'commits') && options['commits'] === true;
 }
 
-/** The checks for a session without commits: any value of this option is ignored with a warning, and no name counts as its misspelling. */
+/** Release 0.7 only warned of names such as 'form', so no name may count as a misspelling of a newer option. A spread of the result loses that option. */
+export function withoutMisspellings<Options extends object>(
+  checks: Checks<Options>,
+  name: keyof Options & string,
+): Checks<Options> {
+  return Object.defineProperty({ ...checks }, name, { value: checks[name], enumerable: false });
+}
+
+/** The checks for a session without commits: any value of this option is ignored with a warning. */
 export function withoutCommits<Options extends object>(
   owner: string,
   checks: Checks<Options>,
   name: keyof Options & string,
 ): Checks<Options> {
   const ignore = (): void => ignoreSpare(`${owner} without 'commits'`, name);
-  return Object.defineProperty({ ...checks }, name, { value: ignore, enumerable: false });
+  return withoutMisspellings<Options>({ ...checks, [name]: ignore }, name);
 }

@@ -28,7 +28,7 @@ import { nodeCookieCrypto } from './node-cookie-crypto.ts';
 import { policy } from '../options/policy.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import type { ServedSession } from './served-session.ts';
-import { withoutCommits } from '../compatibility/commit-options.ts';
+import { withoutCommits, withoutMisspellings } from '../compatibility/commit-options.ts';
 import { ignoreSpare } from '../compatibility/deprecations.ts';
 import { policyModuleCheck } from '../policies/policy-module.ts';
 import type { PolicyModule } from '../policies/policy-module.ts';
@@ -245,15 +245,16 @@ export const poolElementChecks: Checks<Omit<PoolElementOptions, 'commits' | 'res
   deregistrationTimeoutMs: milliseconds,
 };
 
-export const registerChecks: Checks<PoolElementOptions> = {
+const allRegisterChecks: Checks<PoolElementOptions> = {
   ...poolElementChecks,
   commits: flag,
   resumable: flag,
 };
 
+export const registerChecks = withoutMisspellings<PoolElementOptions>(allRegisterChecks, 'resumable');
 export const plainRegisterChecks = withoutCommits<PoolElementOptions>(
   'PoolElement.register',
-  registerChecks,
+  allRegisterChecks,
   'resumable',
 );
 

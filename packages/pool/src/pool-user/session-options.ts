@@ -1,5 +1,5 @@
 import type { SessionEngineOptions, SessionPosition } from '@rserpool/core';
-import { withoutCommits } from '../compatibility/commit-options.ts';
+import { withoutCommits, withoutMisspellings } from '../compatibility/commit-options.ts';
 import type { SendOptions } from '../messages/application-message.ts';
 import type { DeriveState } from '../messages/state-parts.ts';
 import {
@@ -72,7 +72,7 @@ export interface SessionOptions extends OrUndefined<
   readonly signal?: AbortSignal | undefined;
 }
 
-export const commitSessionChecks: Checks<SessionOptions> = {
+const allSessionChecks: Checks<SessionOptions> = {
   connectTimeoutMs: milliseconds,
   deadlineMs: milliseconds,
   silenceTimeoutMs: milliseconds,
@@ -95,7 +95,8 @@ export const commitSessionChecks: Checks<SessionOptions> = {
   signal: abortSignal,
 };
 
-export const sessionChecks = withoutCommits<SessionOptions>('openSession', commitSessionChecks, 'from');
+export const commitSessionChecks = withoutMisspellings<SessionOptions>(allSessionChecks, 'from');
+export const sessionChecks = withoutCommits<SessionOptions>('openSession', allSessionChecks, 'from');
 
 /** @throws RSerPoolError invalid-argument for options that contradict the session's mode */
 export function checkCommitOptions({ commits, commitTimeoutMs, deriveState, resend }: SessionOptions): void {
@@ -141,14 +142,13 @@ export interface RequestOptions extends OrUndefined<SessionSendOptions> {
   readonly signal?: AbortSignal | undefined;
 }
 
-export const requestChecks: Checks<RequestOptions> = {
+const allRequestChecks: Checks<RequestOptions> = {
   timeoutMs: milliseconds,
   signal: abortSignal,
   position: (value) => value, // checked when the message is copied
   payloadProtocolId: uint32,
   streamId: integer(0, 0xffff),
 };
-// Release 0.7 only warned of names such as 'positions', so they must not count as misspellings.
-Object.defineProperty(requestChecks, 'position', { enumerable: false });
 
-export const plainRequestChecks = withoutCommits<RequestOptions>('request', requestChecks, 'position');
+export const requestChecks = withoutMisspellings<RequestOptions>(allRequestChecks, 'position');
+export const plainRequestChecks = withoutCommits<RequestOptions>('request', allRequestChecks, 'position');
