@@ -13,7 +13,7 @@ export const cacheFolder = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(),
 const cache = join(cacheFolder, 'releases');
 const tools = join(repository, 'node_modules');
 
-/** The released commits, oldest first. The first two call themselves 0.1.0; the others are 0.2.0 to 0.7.0. */
+/** The released commits, oldest first. The first two call themselves 0.1.0; the others are 0.2.0 to 0.8.0. */
 export const releases = [
   '98d3a0a',
   '6cb51ea1',
@@ -23,8 +23,12 @@ export const releases = [
   'a936db05',
   '8e584990',
   'c7229710',
+  '61c7fb14',
 ] as const;
 export type Release = (typeof releases)[number];
+
+/** 0.8.0: its programs must keep working, and its processes must work beside those of this tree. */
+export const lastRelease: Release = '61c7fb14';
 
 /** The gate builds only these, and runs their programs. The long checks cover the older ones. */
 export const recentReleases: readonly Release[] = releases.slice(-2);
