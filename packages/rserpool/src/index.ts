@@ -10,4 +10,4 @@ export type { CallAttempt } from '@rserpool/call-engine';
 
 // The declaration files of applications name these, where they export a server or a method of a pool.
 export type { AnyIfCompared, PromisedStream, UnknownIfCompared } from './compatibility/hand-made-types.ts';
-export type { Nameless } from './compatibility/nameless.ts';
+export type { Nameless } from './calls/server/nameless.ts';

@@ -11,7 +11,7 @@ import type { HookChain } from '../calls/client/hook-chain.ts';
 import { longestTimerMs } from '../calls/client/outgoing-call.ts';
 import type { OutgoingCall } from '../calls/client/outgoing-call.ts';
 import type { ClientCall, ClientHook } from '../calls/hooks.ts';
-import { checkedHook } from './checked-hook.ts';
+import { checkedHook } from '../calls/checked-hook.ts';
 
 export function checkedChain(hooks: ClientHook | readonly ClientHook[]): HookChain {
   const list = [hooks].flat();

@@ -15,8 +15,9 @@ import { remoteObject, saveSession as saveAnySession } from '../calls/client/rem
 import type { ClientHook } from '../calls/hooks.ts';
 import { checkedChain } from './client-hooks.ts';
 import type { CallOptions, Pool } from './client-types.ts';
-import { attemptLimit, checkEntryOptions, withoutChecks } from './options.ts';
-import type { DroppedOption, WithoutDroppedOptions } from './options.ts';
+import { checkEntryOptions } from '../calls/entry-options.ts';
+import { attemptLimit, withoutChecks } from './options.ts';
+import type { DroppedOption, WithoutDroppedOptions } from '../calls/entry-options.ts';
 import { rpcRules } from './rules.ts';
 
 /** Options of {@link connect}; all are optional. */

@@ -10,8 +10,9 @@ import type {
 import { handlerChecks as releasedChecks } from '../relay/handler-options.ts';
 import type { HandlerOptions as ReleasedHandlerOptions, RouteHandler } from '../relay/handler-options.ts';
 import { routeOf } from '../relay/route-of.ts';
-import { checkEntryOptions, withoutChecks } from './options.ts';
-import type { DroppedOption, WithoutDroppedOptions } from './options.ts';
+import { checkEntryOptions } from '../calls/entry-options.ts';
+import { withoutChecks } from './options.ts';
+import type { DroppedOption, WithoutDroppedOptions } from '../calls/entry-options.ts';
 import { rpcRules } from './rules.ts';
 import { serviceChecks } from './service-options.ts';
 import type { MethodOptions } from './service-options.ts';
@@ -22,7 +23,7 @@ export type { Step } from '../calls/server/steps/step-types.ts';
 export { nodeListener } from '../relay/node-listener.ts';
 export { CallError } from './call-error.ts';
 export type { CallErrorHasNoSubclasses_UseCodeAndData } from './call-error.ts';
-export { liveStream } from './live-stream.ts';
+export { liveStream } from '../calls/server/live-stream.ts';
 export type { RouteHandler };
 
 /** Options of {@link handler}. The options that it shares with `serve` have the same meaning. */

@@ -1,53 +1,17 @@
 // The option checks of `rserpool/rpc`. They are those of the released entry points, except that nothing is ignored.
 import { decodeText } from '@rserpool/call-engine';
 import type { EncodedValue } from '@rserpool/call-engine';
-import { ErrorCode, RSerPoolError } from '@rserpool/pool';
+import { ErrorCode } from '@rserpool/pool';
 import { check, checkExactOptions, flag, plainObject, wrongArgument } from '@rserpool/pool/internal';
-import type { Check, Checks, Given } from '@rserpool/pool/internal';
+import type { Check, Checks } from '@rserpool/pool/internal';
 import { messageOf } from '../calls/call-error.ts';
 import { callChecks } from '../calls/client/call-options.ts';
 import type { RequestOptions } from '../calls/client/call-request.ts';
 import type { SaveOptions } from '../calls/client/connect.ts';
+import { droppedOptions, invalid } from '../calls/entry-options.ts';
+import type { DroppedOption } from '../calls/entry-options.ts';
 import { checkMeta } from '../calls/hooks.ts';
 import { isParentCall } from '../calls/parent-call.ts';
-
-const alwaysOn = "Remove it, since 'rserpool/rpc' always behaves as if it were true.";
-
-/** What to do about each option of the released entry points that these do not have. */
-const droppedOptions = {
-  strict: alwaysOn,
-  unwind: alwaysOn,
-  strictHooks: alwaysOn,
-  moveAfterEachCall: alwaysOn,
-  compatibility: "Remove it. Only the entry point 'rserpool' has the rules of older releases.",
-  callerHeaders:
-    "Identify users with the option 'owner'. That changes their keys, so do it when no retries are pending.",
-};
-
-export type DroppedOption = keyof typeof droppedOptions;
-
-/** Rejects them at compile time, also in an object of options that is no literal. */
-export type WithoutDroppedOptions = Readonly<Partial<Record<DroppedOption, never>>>;
-
-/**
- * Checks the options of `serve`, `connect`, `handler` or `testPool`.
- * @returns a copy without undefined values
- * @throws RSerPoolError invalid-argument
- */
-export function checkEntryOptions<Options extends object>(
-  owner: string,
-  options: Options,
-  checks: Checks<Options>,
-  required: readonly (keyof Options & string)[] = [],
-): Given<Options> {
-  // Without any options, the better message names the required one.
-  if ((options as unknown) === undefined) checkExactOptions(owner, {} as Options, checks, required);
-  plainObject(options, `the options of ${owner}`);
-  for (const [name, advice] of Object.entries(droppedOptions))
-    if (Reflect.get(options, name) !== undefined)
-      throw invalid(`${owner}: there is no option '${name}'. ${advice}`);
-  return checkExactOptions(owner, options, checks, required);
-}
 
 /** The checks without those of dropped options, and without the named ones. */
 export function withoutChecks<All extends object, Name extends keyof All = never>(
@@ -108,8 +72,4 @@ export function rejectionOfSave(input: EncodedValue): string | undefined {
   } catch (thrown) {
     return messageOf(thrown).replace(`[${ErrorCode.invalidArgument}] `, '');
   }
-}
-
-export function invalid(text: string): RSerPoolError {
-  return new RSerPoolError(ErrorCode.invalidArgument, text);
 }

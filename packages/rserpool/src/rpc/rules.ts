@@ -5,7 +5,7 @@ import type { CallRules } from '../calls/call-rules.ts';
 import { refuseEnd, refusingEnds } from '../calls/hooks.ts';
 import type { HookGuard } from '../calls/hooks.ts';
 import { checkStateClass } from '../calls/server/state-class.ts';
-import { checkedHook } from './checked-hook.ts';
+import { checkedHook } from '../calls/checked-hook.ts';
 import { checkCallOptions, rejectionOfSave } from './options.ts';
 import { rejectionOfErrorData, stepRules } from './step-rules.ts';
 

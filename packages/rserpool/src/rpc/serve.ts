@@ -13,9 +13,10 @@ import type {
 import { startServer } from '../calls/server/serve.ts';
 import type { ServerSetup } from '../calls/server/serve.ts';
 import type { AfterDrain } from '../calls/server/signals.ts';
-import { originOf } from '../compatibility/call-origin.ts';
-import { checkEntryOptions, withoutChecks } from './options.ts';
-import type { DroppedOption, WithoutDroppedOptions } from './options.ts';
+import { originOf } from '../calls/call-origin.ts';
+import { checkEntryOptions } from '../calls/entry-options.ts';
+import { withoutChecks } from './options.ts';
+import type { DroppedOption, WithoutDroppedOptions } from '../calls/entry-options.ts';
 import { rpcRules } from './rules.ts';
 import { serviceChecks } from './service-options.ts';
 import type { MethodOptions } from './service-options.ts';

@@ -2,7 +2,7 @@ import { callback, plainObject, wrongArgument } from '@rserpool/pool/internal';
 import type { Check } from '@rserpool/pool/internal';
 import type { ServerHook } from '../calls/hooks.ts';
 import { serveChecks } from '../calls/server/serve-options.ts';
-import { invalid } from './options.ts';
+import { invalid } from '../calls/entry-options.ts';
 
 /** The options of `serve`, `handler` and `testPool` whose rules differ from those of the entry point `rserpool`. */
 export interface MethodOptions {

@@ -14,8 +14,8 @@ import type { TestControls } from '../calls/test-pool.ts';
 import type { Pool } from './client-types.ts';
 import { connect } from './connect.ts';
 import type { ConnectOptions } from './connect.ts';
-import { checkEntryOptions } from './options.ts';
-import type { WithoutDroppedOptions } from './options.ts';
+import { checkEntryOptions } from '../calls/entry-options.ts';
+import type { WithoutDroppedOptions } from '../calls/entry-options.ts';
 import { serveChecks, setupOf } from './serve.ts';
 import type { ServeOptions } from './serve.ts';
 

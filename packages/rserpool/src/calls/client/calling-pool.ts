@@ -16,9 +16,9 @@ import {
 import type { AsyncContext } from '@rserpool/transport';
 import { poolHandle } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
-import { originOf } from '../../compatibility/call-origin.ts';
+import { originOf } from '../call-origin.ts';
 import type { CallRules } from '../call-rules.ts';
-import { addClient, removeClient } from '../../compatibility/hot-reload.ts';
+import { addClient, removeClient } from '../hot-reload.ts';
 
 export interface CallingPoolOptions {
   readonly timeoutMs: number;

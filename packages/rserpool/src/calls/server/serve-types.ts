@@ -1,7 +1,7 @@
 // What the compiler makes of the arguments of `serve`. Whatever this file exports must be public: an application's declaration files can
 // spell out a local type, but cannot name one of a module that the package hides.
 import type { PoolElement } from '@rserpool/pool';
-import type { Nameless } from '../../compatibility/nameless.ts';
+import type { Nameless } from './nameless.ts';
 import type { ApiTag } from '../api-tag.ts';
 import type { Call } from '../call-types.ts';
 

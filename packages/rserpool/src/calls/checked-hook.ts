@@ -1,4 +1,4 @@
-import { streamEnd } from '../calls/hooks.ts';
+import { streamEnd } from './hooks.ts';
 
 type Hook<Call> = (call: Call, next: () => Promise<unknown>) => unknown;
 

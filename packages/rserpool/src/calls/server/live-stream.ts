@@ -1,5 +1,5 @@
-import type { Call } from '../calls/call-types.ts';
-import { declareLive } from '../calls/server/handler-call.ts';
+import type { Call } from '../call-types.ts';
+import { declareLive } from './handler-call.ts';
 
 /**
  * Declares that a stream is a subscription: it yields events as they happen, and cannot repeat them. Call it before the first `yield`.

@@ -1,0 +1,46 @@
+// How `serve`, `connect`, `handler` and `testPool` check their options. No option is ignored.
+import { ErrorCode, RSerPoolError } from '@rserpool/pool';
+import { checkExactOptions, plainObject } from '@rserpool/pool/internal';
+import type { Checks, Given } from '@rserpool/pool/internal';
+
+const alwaysOn = "Remove it, since 'rserpool/rpc' always behaves as if it were true.";
+
+/** Options that do not exist in 1.0, each with its upgrade step. */
+export const droppedOptions = {
+  strict: alwaysOn,
+  unwind: alwaysOn,
+  strictHooks: alwaysOn,
+  moveAfterEachCall: alwaysOn,
+  compatibility: "Remove it. Only the entry point 'rserpool' has the rules of older releases.",
+  callerHeaders:
+    "Identify users with the option 'owner'. That changes their keys, so do it when no retries are pending.",
+};
+
+export type DroppedOption = keyof typeof droppedOptions;
+
+/** Rejects them at compile time, also in an object of options that is no literal. */
+export type WithoutDroppedOptions = Readonly<Partial<Record<DroppedOption, never>>>;
+
+/**
+ * Checks the options of `serve`, `connect`, `handler` or `testPool`.
+ * @returns a copy without undefined values
+ * @throws RSerPoolError invalid-argument
+ */
+export function checkEntryOptions<Options extends object>(
+  owner: string,
+  options: Options,
+  checks: Checks<Options>,
+  required: readonly (keyof Options & string)[] = [],
+): Given<Options> {
+  // Without any options, the better message names the required one.
+  if ((options as unknown) === undefined) checkExactOptions(owner, {} as Options, checks, required);
+  plainObject(options, `the options of ${owner}`);
+  for (const [name, advice] of Object.entries(droppedOptions))
+    if (Reflect.get(options, name) !== undefined)
+      throw invalid(`${owner}: there is no option '${name}'. ${advice}`);
+  return checkExactOptions(owner, options, checks, required);
+}
+
+export function invalid(text: string): RSerPoolError {
+  return new RSerPoolError(ErrorCode.invalidArgument, text);
+}
