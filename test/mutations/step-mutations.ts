@@ -95,7 +95,7 @@ export const stepMutations: readonly Mutation[] = [
   {
     name: 'rerun-commits-what-it-lacks',
     broken: 'a stream that leaves out items commits without their changes',
-    file: 'compatibility/rerun-check.ts',
+    file: 'server/rerun-check.ts',
     from: 'new Map(own)',
     to: 'new Map()',
   },

@@ -2,7 +2,7 @@
 // Checks and writes a tree of plain data in one pass. For anything else it gives up, and ValueWriter decides. It runs no code of the program,
 // such as a getter or a trap of a proxy, so a program cannot notice an attempt.
 import { allocate, borrowUtf8 } from '@rserpool/core/internal';
-import { datePrototype, writesPlainDates, writesPlainJson } from '../compatibility/built-ins.ts';
+import { datePrototype, writesPlainDates, writesPlainJson } from './built-ins.ts';
 import { maxValueBytes } from '../values.ts';
 import * as format from './format.ts';
 import { JsonSize, integerBytes, keyBytesOf } from './json-size.ts';

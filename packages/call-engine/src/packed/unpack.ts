@@ -1,7 +1,7 @@
 // Reads a packed result, which comes from the network. Each value takes at least one byte, so time and memory are linear in the message. A
 // message is also rejected if no JSON of its value could fit into one, as when it repeats a shape with long keys.
 import { decodeUtf8 } from '@rserpool/core/internal';
-import { readsPlainJson } from '../compatibility/built-ins.ts';
+import { readsPlainJson } from './built-ins.ts';
 import { addMember, define } from '../value-notes.ts';
 import { decodeText, maxValueBytes } from '../values.ts';
 import * as format from './format.ts';

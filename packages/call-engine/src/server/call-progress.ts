@@ -2,7 +2,7 @@ import { callFailures, diverged } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import type { Fields } from '../state-fields.ts';
 import type { EncodedValue } from '../values.ts';
-import { RerunCheck } from '../compatibility/rerun-check.ts';
+import { RerunCheck } from './rerun-check.ts';
 import type { Placing } from './key-scheme.ts';
 import type { CheckpointPlace } from './open-calls.ts';
 import { resumeText } from './resume.ts';

@@ -2,7 +2,7 @@ import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { assignFields, changedNames, linkedNames } from '../state-fields.ts';
 import type { Fields } from '../state-fields.ts';
-import type { FieldWatch } from '../compatibility/field-watch.ts';
+import type { FieldWatch } from './field-watch.ts';
 import type { KeptState } from './kept-state.ts';
 
 /** Replaced values of fields that are checked for changes at a commit. A handler that holds on to one has mostly taken it early. */

@@ -1,6 +1,6 @@
 import type { Fields } from '../state-fields.ts';
 import { FieldWatch } from './field-watch.ts';
-import type { Resume } from '../server/resume.ts';
+import type { Resume } from './resume.ts';
 
 /** A stream at one of its items, or at a commit. */
 export interface RerunMoment {
