@@ -16,18 +16,16 @@ export const compatibilitySetting = parsed(
 
 /** What commands do where releases differ. */
 interface CommandRules {
-  /** The default of `register --check-interval` without `--check`. */
-  readonly checkIntervalMs: number;
   /** A client with `--deadline` waits for an unknown pool. */
   readonly deadlineWaitsForPool: boolean;
   /** Whether `drain` and the tables of `dump` know of a server. */
   readonly isListed: (server: { readonly description?: ElementDescription }) => boolean;
 }
 
-const defaults: CommandRules = { checkIntervalMs: 500, deadlineWaitsForPool: true, isListed: () => true };
+const defaults: CommandRules = { deadlineWaitsForPool: true, isListed: () => true };
 
 const table: RuleTable<CommandRules> = {
-  '0.1': { ...defaults, checkIntervalMs: 1_000, deadlineWaitsForPool: false },
+  '0.1': { ...defaults, deadlineWaitsForPool: false },
   '0.2': {
     ...defaults,
     isListed: ({ description }) => description?.unfit !== 'sick' && description?.unfit !== 'leaving',

@@ -1,6 +1,5 @@
 export { startHttpApi } from './api/http-api.ts';
 export { watchedToken } from './api/permissions.ts';
-export { gatewayRulesOf } from './compatibility.ts';
 export { startDnsServer } from './dns-server.ts';
 export type { Balance } from './engines/balancer.ts';
 export { Zone } from './engines/zone.ts';

@@ -1,6 +1,6 @@
 import { context, propagation, ROOT_CONTEXT, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
 import type { Attributes, Context, Span, SpanOptions } from '@opentelemetry/api';
-import type { Call, ClientCall } from 'rserpool';
+import type { Call, ClientCall } from 'rserpool/rpc';
 import { currentInstruments, measure, outcomeOf } from './instruments.ts';
 import { redactCredentials } from './redact-credentials.ts';
 
@@ -77,7 +77,6 @@ async function serveCall(call: Call, next: () => Promise<unknown>): Promise<unkn
   };
   try {
     const result = await context.with(inside, next);
-    if (isStream(result)) return follow(result, inside, ended);
     ended();
     return result;
   } catch (thrown) {
@@ -99,29 +98,6 @@ async function serveStep(name: string, run: () => Promise<unknown>): Promise<unk
   } catch (thrown) {
     end(span, failureOf(thrown));
     throw thrown;
-  }
-}
-
-/** With compatibility '0.1', `next` gives a stream, which runs while its items are taken. */
-async function* follow(
-  stream: AsyncIterable<unknown>,
-  inside: Context,
-  ended: (failure?: Failure) => void,
-): AsyncGenerator {
-  const items = stream[Symbol.asyncIterator]();
-  let failure: Failure | undefined;
-  try {
-    for (;;) {
-      const item = await context.with(inside, () => items.next());
-      if (item.done === true) return;
-      yield item.value;
-    }
-  } catch (thrown) {
-    failure = failureOf(thrown);
-    throw thrown;
-  } finally {
-    await items.return?.(); // its reader may have left
-    ended(failure);
   }
 }
 
@@ -154,13 +130,4 @@ function nameOf({ pool, method }: Call | ClientCall): string {
 
 function attributesOf(call: Call | ClientCall): Attributes {
   return { 'rpc.system.name': 'rserpool', 'rpc.method': nameOf(call), 'server.address': call.pool };
-}
-
-/** Marks what `next` gives for a stream that has ended. */
-const streamEnd = Symbol.for('rserpool.streamEnd');
-
-function isStream(value: unknown): value is AsyncIterable<unknown> {
-  return (
-    typeof value === 'object' && value !== null && !(streamEnd in value) && Symbol.asyncIterator in value
-  );
 }

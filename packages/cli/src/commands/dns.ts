@@ -1,4 +1,4 @@
-import { gatewayRulesOf, startDnsServer, Zone } from '@rserpool/gateway';
+import { startDnsServer, Zone } from '@rserpool/gateway';
 import { hostAndPortText } from '@rserpool/pool/internal';
 import { gatewaySettings, parsePort, runGateway } from '../gateway-service.ts';
 import { defineCommand } from '../program/define-command.ts';
@@ -60,7 +60,7 @@ export const dnsCommand = defineCommand({
         return startDnsServer(new Zone(zone, ttl, pools), {
           ...common,
           listen,
-          largeUdpTo: largeUdpTo.length > 0 ? largeUdpTo : gatewayRulesOf(values).largeUdpTo,
+          largeUdpTo: largeUdpTo.length > 0 ? largeUdpTo : undefined,
         });
       },
     }),

@@ -1,4 +1,4 @@
-import { AccessLogFile, followDefaults, gatewayRulesOf, parseSticky, type Sticky } from '@rserpool/gateway';
+import { AccessLogFile, followDefaults, parseSticky, type Sticky } from '@rserpool/gateway';
 import { startHttpProxy, startTcpProxy, startUdpProxy, StickyStateFile } from '@rserpool/gateway';
 import { gatewaySettings, parseListen, runGateway } from '../gateway-service.ts';
 import { defineCommand } from '../program/define-command.ts';
@@ -134,20 +134,18 @@ export const proxyCommand = defineCommand({
         // While no registrar answers, only the old worker knows the servers.
         if (workerRole === 'successor') await pool.ready;
         if (workerRole === 'successor' && pool.balancer.servers.length === 0) throw pool.obstacle;
-        const defaults = gatewayRulesOf(values).proxy;
         const { registrar, announce, scope, requireLabel } = values;
         const selection = { registrar, announce, scope, requireLabel };
         const stateFile = new StickyStateFile({ pool: name, selection, log: context.log });
         const options = {
           ...common,
-          ...defaults,
           listen,
           sendProxy,
           testSilent: values.testSilent,
           acceptProxy,
           sticky: sticky?.by === 'insert' ? { ...sticky, stateFile } : sticky,
           timeoutMs,
-          bodyTimeoutMs: bodyTimeoutMs ?? defaults?.bodyTimeoutMs,
+          bodyTimeoutMs,
           accessLog,
         };
         if (mode === 'tcp') return startTcpProxy(pool, options);

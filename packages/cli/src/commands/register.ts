@@ -10,7 +10,6 @@ import {
 import { fromWirePolicy, type PoolElement } from '@rserpool/pool';
 import type { ServerAddress } from '@rserpool/pool/internal';
 import { parsePolicy } from '@rserpool/wire';
-import { commandRulesOf } from '../compatibility.ts';
 import { ExitCode } from '../exit-code.ts';
 import { metricsSetting, serveMetrics } from '../gateway-service.ts';
 import { shutDownWithin } from '../interruption.ts';
@@ -126,8 +125,7 @@ export const registerCommand = defineCommand({
       service,
       log,
       signal: interruption.signal,
-      healthCheckIntervalMs:
-        values.checkInterval ?? (check === undefined ? commandRulesOf(values).checkIntervalMs : 1_000),
+      healthCheckIntervalMs: values.checkInterval ?? (check === undefined ? 500 : 1_000),
       // The check ends itself, with a better reason than the library has. Finding the server's address may take time before it.
       healthCheckTimeoutMs: checkTimeout + 5_000,
       healthCheckFailures: values.checkFailures,

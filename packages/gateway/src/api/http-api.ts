@@ -1,7 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { ConnectOptions } from 'rserpool';
+import type { ConnectOptions } from 'rserpool/rpc';
 import { ApiError, type CallerOptions, Callers, withoutAddresses } from 'rserpool/internal';
-import { gatewayRulesOf } from '../compatibility.ts';
 import { invalid } from '../gateway-error.ts';
 import { httpServer, listenHttp } from '../http-listener.ts';
 import type { Listener, ListenOptions } from '../listener.ts';
@@ -36,9 +35,8 @@ export async function startHttpApi(
     throw invalid(`--public-pool: expected one of the gateway's pools, got '${unknown}'`);
   const callers = callersOf(options);
   const guard = new ApiGuard(options, callers.areKnown);
-  // As in 0.2: whoever may call is trusted like a client of the library.
+  // A gateway that does not tell its callers apart trusts them all like clients of the library.
   const isSidecar = !callers.areKnown && publicPools.length === 0 && callToken === undefined;
-  const isLikeLibrary = isSidecar && gatewayRulesOf(options.calling).callsLikeLibrary;
   const calls = new HttpCalls(options.calling, memoryBudget, options.maxDeliveryAttempts);
   const serve = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     response.setHeader('Content-Type', 'application/json');
@@ -61,7 +59,7 @@ export async function startHttpApi(
         throw new ApiError(404, 'unknown-method', 'these servers have no methods: use rserpool proxy');
       const caller = callers.of(request, guard.permissions.tokens);
       const isTrusted = isSidecar && !hasEnvelope;
-      await calls.serve({ pool, method, caller, hasEnvelope, isTrusted, isLikeLibrary }, request, response);
+      await calls.serve({ pool, method, caller, hasEnvelope, isTrusted }, request, response);
     } else {
       response.setHeader(
         'Allow',
@@ -75,7 +73,6 @@ export async function startHttpApi(
       const { status, code, message, details } = await ApiError.from(
         isSidecar ? thrown : withoutAddresses(thrown),
         options.log,
-        isLikeLibrary,
       );
       if (status === 401) response.setHeader('WWW-Authenticate', 'Bearer');
       response.statusCode = status; // too late for a stream, which gets the error as its last line

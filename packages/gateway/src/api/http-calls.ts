@@ -1,21 +1,21 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { ConnectOptions } from 'rserpool';
+import type { ConnectOptions } from 'rserpool/rpc';
 import { type Caller, type CallingPool, clientOf, headerOf, PageRelay, requestType } from 'rserpool/internal';
 import type { FollowedPool } from '../pools/followed-pool.ts';
-import { answerJson, type JsonCall, readEnvelope, sessionHeader, streamType } from './json-call.ts';
+import { answerJson, readEnvelope, sessionHeader, streamType } from './json-call.ts';
 import { measureBody, readJson } from './json.ts';
 
 /** An input alone fits into the message of a call. An envelope also has room for the largest token, and for bytes in base64. */
 const maxBodyBytes = { input: 1_000_000, envelope: 1_500_000 };
 
 /** What a POST asks for. */
-export interface PostedCall extends Pick<JsonCall, 'isLikeLibrary'> {
+export interface PostedCall {
   readonly pool: FollowedPool;
   readonly method: string;
   readonly caller: Caller;
   /** The route `/v1/calls`, whose body has the token beside the input. */
   readonly hasEnvelope: boolean;
-  /** Its idempotency key is that of the library's clients, as it has been in 0.2. */
+  /** The idempotency key is used as given, as by the library's clients, and not scoped to the caller. */
   readonly isTrusted: boolean;
 }
 
@@ -82,7 +82,6 @@ export class HttpCalls {
             token: session,
             hasTokenInBody: hasEnvelope,
             wantsStream,
-            isLikeLibrary: call.isLikeLibrary && isTrusted,
             options,
           },
           response,

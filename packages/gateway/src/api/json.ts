@@ -4,7 +4,7 @@ import { messageOf } from '../gateway-error.ts';
 
 const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
-/** Above the limit of calls, because compatibility '0.1' allows whatever depth `JSON.stringify` can write. */
+/** A coarse guard for the parser, with room for an envelope. The limit of calls applies when the input is encoded. */
 const maxDepth = 10_000;
 
 /** Estimates the heap for a body, its parsed value and the encoded input. @throws ApiError if it cannot fit into a call */

@@ -6,7 +6,6 @@ import type { Log, PoolUserEvent, PoolUserOptions } from '@rserpool/pool';
 import { guardedLog, milliseconds, policiesCheck } from '@rserpool/pool/internal';
 import { AsyncContext, onAbort } from '@rserpool/transport';
 import type { Labels } from '@rserpool/wire';
-import { gatewayRulesOf } from '../compatibility.ts';
 import { type Balance, Balancer, defaultDrainMs, type Failure } from '../engines/balancer.ts';
 import { type Server, serversOf } from '../engines/server.ts';
 import { invalid, messageOf } from '../gateway-error.ts';
@@ -18,7 +17,7 @@ export interface FollowOptions extends Omit<PoolUserOptions, 'subscribe' | 'item
   readonly connectTimeoutMs?: number | undefined;
   /**
    * Connections are closed this long after their server has left its pool in any way. By default only those of a server that an
-   * operator has drained are closed, after 30,000; with `compatibility: '0.2'`, all are.
+   * operator has drained are closed, after 30,000.
    */
   readonly drainMs?: number | undefined;
   /**
@@ -75,7 +74,6 @@ export class FollowedPool {
   readonly #connectTimeoutMs: number;
   readonly #keepLostMs: number;
   readonly #preferred: Labels;
-  readonly #asksForUnknownPolicy: boolean;
   /** A request can cause a refresh, and the polling that follows must not keep that request's async context. */
   readonly #context = AsyncContext.capture();
   readonly #refreshListeners = new Set<() => void>();
@@ -112,11 +110,9 @@ export class FollowedPool {
       items: Infinity,
       lostMemberLifeMs: keepLostMs,
     });
-    const rules = gatewayRulesOf(options);
-    this.#asksForUnknownPolicy = rules.asksForUnknownPolicy;
     const custom = policiesCheck(options.policies ?? [], 'policies') as PolicyDefinition[];
     const policies = new PolicyRegistry([...policyDefinitions, ...custom]);
-    this.balancer = new Balancer(new NodeHost(this.log), policies, drainMs ?? rules.drainMs, balance);
+    this.balancer = new Balancer(new NodeHost(this.log), policies, drainMs, balance);
     this.balancer.testWith(
       (server, onEnd) => testConnection(server, connectTimeoutMs, onEnd),
       (server) => {
@@ -177,8 +173,8 @@ export class FollowedPool {
     wishes: Wishes = {},
   ): Promise<T> {
     if (!this.#isKnown) await this.ready;
-    const needsRegistrar = this.#asksForUnknownPolicy && this.balancer.lacksPolicy;
-    if (needsRegistrar && wishes.stickyKey === undefined && !this.isStale) {
+    // Without the pool's custom policy, only a registrar can select.
+    if (this.balancer.lacksPolicy && wishes.stickyKey === undefined && !this.isStale) {
       await this.user.resolve(this.name).catch(() => undefined); // the refresh says why
       await this.#refresh(true);
     }

@@ -26,14 +26,7 @@ const maxKeptBytes = 65_536;
 /** A response is held back up to these limits: while the client has seen nothing, another can replace it. */
 const hold = { maxBytes: 262_144, maxMs: 250 };
 
-export interface TimeoutOptions extends BodyLimits {
-  /** Whether a safe request that times out goes to a second server. Default: true. */
-  readonly repeatsTimeouts?: boolean;
-  /** The answer to a client that stalls in its request's body. Default: 408. */
-  readonly stalledUploadStatus?: number;
-}
-
-interface ExchangeOptions extends Pick<ListenOptions, 'metrics' | 'log'>, TimeoutOptions {
+interface ExchangeOptions extends Pick<ListenOptions, 'metrics' | 'log'>, BodyLimits {
   readonly agent: Agent;
   readonly pool: FollowedPool;
   readonly cookie: ServerCookie | undefined;
@@ -225,9 +218,7 @@ export class HttpExchange {
       return;
     }
     this.#judge('timeout');
-    const { repeatsTimeouts = true } = this.#options;
-    const mayRepeat =
-      repeatsTimeouts && !this.#hasTimedOut && this.#kept !== undefined && this.#attempts < maxAttempts;
+    const mayRepeat = !this.#hasTimedOut && this.#kept !== undefined && this.#attempts < maxAttempts;
     this.#hasTimedOut = true;
     // A server that wakes up may still act on the request, and a late PUT or DELETE would undo newer ones.
     if (mayRepeat && safe.has(request.method ?? '') && this.#hasBetterServer()) this.#repeat();
@@ -241,11 +232,10 @@ export class HttpExchange {
   }
 
   #stalled(side: 'client' | 'server', limitMs: number): void {
-    const { stalledUploadStatus = 408 } = this.#options;
     const text = `the ${side} has stalled in a body for ${limitMs} ms`;
     if (side === 'server') this.#judge('timeout');
     this.#forwarding.response.shouldKeepAlive = false;
-    this.#giveUp(side === 'server' ? 504 : stalledUploadStatus, `${side}-timeout`, text);
+    this.#giveUp(side === 'server' ? 504 : 408, `${side}-timeout`, text);
   }
 
   #repeat(): void {

@@ -8,15 +8,16 @@ import type { FollowedPool } from '../pools/followed-pool.ts';
 import { connectionCredentials, Login } from '../pools/login.ts';
 import { reset } from '../pools/sockets.ts';
 import { clientRoute, type StreamProxyOptions } from './client-route.ts';
-import { type Forwarding, HttpExchange, type TimeoutOptions } from './http-exchange.ts';
+import { type Forwarding, HttpExchange } from './http-exchange.ts';
 import { hasBody, headBytes, pairs, requestHeaders } from './http-headers.ts';
 import { hostProblem, type Refusal, refuseMalformed } from './http-refusal.ts';
 import { ServerCookie } from './server-cookie.ts';
 import { splice } from './splice.ts';
+import type { BodyLimits } from './stalled-body.ts';
 import { stickyKeyOf } from './sticky.ts';
 import { Visit } from './visit.ts';
 
-export type HttpProxyOptions = StreamProxyOptions & TimeoutOptions;
+export type HttpProxyOptions = StreamProxyOptions & BodyLimits;
 
 /** What outlasts the requests of one connection. */
 interface Client {

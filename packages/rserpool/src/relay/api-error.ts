@@ -24,10 +24,9 @@ export class ApiError extends Error {
     this.details = details;
   }
 
-  /** @param showsEveryText also that of an unexpected error */
-  static async from(thrown: unknown, log: Log, showsEveryText: boolean): Promise<ApiError> {
+  static async from(thrown: unknown, log: Log): Promise<ApiError> {
     if (thrown instanceof ApiError) return thrown;
-    const { code, message, data } = showsEveryText ? wholeOf(thrown) : shownOf(thrown, log);
+    const { code, message, data } = shownOf(thrown, log);
     if (!(thrown instanceof CallError)) return new ApiError(500, code, message);
     // The client should not wait any longer for what is not known yet.
     const done = await Promise.race([thrown.done, Promise.resolve(undefined)]);
@@ -43,10 +42,6 @@ export class ApiError extends Error {
       ...(codeHidesUnfinished && { unfinished: true }),
     });
   }
-}
-
-function wholeOf(thrown: unknown): ReturnType<typeof shownOf> {
-  return thrown instanceof CallError ? thrown : { code: 'internal', message: messageOf(thrown) };
 }
 
 /** The message of an exception may hold anything, such as a query or a password. */

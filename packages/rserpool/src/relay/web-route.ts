@@ -99,7 +99,7 @@ async function serve(request: Exchange, relay: PageRelay, parts: WebRouteParts):
     const caller = callerOf(request, parts);
     await relay.serve({ pool, method, caller, respond, signal: request.signal }, body);
   } catch (thrown) {
-    const { status, code, message } = await ApiError.from(thrown, pool.host.log, false);
+    const { status, code, message } = await ApiError.from(thrown, pool.host.log);
     respond({ 'Content-Type': 'application/json' }, status).end(JSON.stringify({ error: { code, message } }));
   }
 }
