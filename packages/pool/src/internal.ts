@@ -1,5 +1,4 @@
 // `@rserpool/pool/internal`: plumbing for the other packages of this repository. It is not published, so it may change freely.
-export { warnOnce } from './compatibility/deprecations.ts';
 export { rulesOf } from './compatibility/switch.ts';
 export type { RuleTable, SwitchOptions } from './compatibility/switch.ts';
 export { formatThrown } from './format-thrown.ts';
@@ -53,6 +52,7 @@ export {
   severalValues,
   variableName,
 } from './options/variables.ts';
+export { warnOnce } from './options/warnings.ts';
 export {
   assertPolicyModule,
   isPolicyDefinition,

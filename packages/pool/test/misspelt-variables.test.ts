@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { warned } from '../src/compatibility/deprecations.ts';
+import { warned } from '../src/options/warnings.ts';
 import {
   elementVariables,
   registrarVariables,

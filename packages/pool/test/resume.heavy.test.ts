@@ -1,6 +1,6 @@
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { warned } from '../src/compatibility/deprecations.ts';
+import { warned } from '../src/options/warnings.ts';
 import type { ServedSession, SessionClosed } from '../src/index.ts';
 import { NodeHost } from '../src/network/node-host.ts';
 import { deferred, never } from '../src/waiting.ts';
@@ -103,22 +103,26 @@ test("a 'resumable' that is no boolean is an error", async () => {
   );
 });
 
-test("a program without tokens may pass its own 'position', as in release 0.7, but cannot save", async () => {
+test("a program without tokens may pass its own 'position', but cannot save", async () => {
   const { open, warnings } = await startCommitPool();
   const session = await open();
-  const record = { position: { x: 1 }, positions: [] } as object;
+  const record = { position: { x: 1 } } as object;
   await session.send('a', record);
   expect((await session.request('b', record)).text()).toBe('ab');
   expect(warnings.get('option ignored')).toContain('cannot be saved');
   expect(() => session.save()).toThrow('[invalid-argument] position: expected');
 });
 
-test("names close to 'from' and 'resumable' only give a warning, as in release 0.7", async () => {
-  warned.clear();
-  const [serverOptions, sessionOptions]: object[] = [{ resumeable: true }, { form: 'signup' }];
-  const { open } = await startCommitPool(serverOptions);
-  expect(await ask(await open(sessionOptions), 'a')).toBe('a');
-  expect([...warned].map((text) => /no option '(\w+)'/.exec(text)?.[1])).toEqual(['resumeable', 'form']);
+test("a misspelling of 'from', 'position' or 'resumable' is an error", async () => {
+  const [serverOptions, sessionOptions, requestOptions]: object[] = [
+    { resumeable: true },
+    { form: 'signup' },
+    { positon: 1 },
+  ];
+  await expect(startCommitPool(serverOptions)).rejects.toThrow("did you mean 'resumable'?");
+  const { open } = await startCommitPool();
+  await expect(open(sessionOptions)).rejects.toThrow("did you mean 'from'?");
+  await expect((await open()).request('a', requestOptions)).rejects.toThrow("did you mean 'position'?");
 });
 
 test.each(['saved', 'resumed'])('an invalid position sends nothing in a %s session', async (kind) => {
@@ -133,26 +137,21 @@ test.each(['saved', 'resumed'])('an invalid position sends nothing in a %s sessi
   expect([await ask(session, 'a'), session.position]).toEqual(['a', undefined]);
 });
 
-test('without commits, the new options are ignored, as in release 0.7', async () => {
+test("without commits, 'resumable', 'from' and 'position' are ignored with a warning", async () => {
   warned.clear();
   let served: ServedSession | undefined;
   const { open } = await startCommitPool({
     commits: false,
     serve: (session) => echo('x')((served = session)),
   });
-  const [sessionOptions, sendOptions]: object[] = [
-    { from: { city: 'Oslo' }, form: 1 },
-    { position: { x: 1 }, positions: [] },
-  ];
+  const [sessionOptions, sendOptions]: object[] = [{ from: { city: 'Oslo' } }, { position: { x: 1 } }];
   const session = await open({ commits: false, ...sessionOptions });
   expect((await session.request('a', sendOptions)).text()).toBe('x:a');
   await session.send('b', sendOptions);
   expect([...warned].map((text) => /no option '(\w+)'/.exec(text)?.[1])).toEqual([
     'resumable',
     'from',
-    'form',
     'position',
-    'positions',
   ]);
   expect(session.position).toBeUndefined();
   expect(() => session.save()).toThrow(/invalid-argument.*'commits: true'/);

@@ -1,6 +1,6 @@
 import { isPlainObject, meantName } from '@rserpool/core';
 import { parseAddress } from '../network/address.ts';
-import { ignoreSpare } from '../compatibility/deprecations.ts';
+import { ignoreSpare } from './warnings.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { describeType, describeValue, looksSecret } from './describe-value.ts';
 

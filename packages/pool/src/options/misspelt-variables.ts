@@ -1,5 +1,5 @@
 import { meantName } from '@rserpool/core';
-import { warnOnce } from '../compatibility/deprecations.ts';
+import { warnOnce } from './warnings.ts';
 import { variableName } from './variables.ts';
 
 /** `rserpool run` sets this for its jobs, and a job can run the command again, which reads RSERPOOL_JOBS. */

@@ -28,8 +28,8 @@ import { nodeCookieCrypto } from './node-cookie-crypto.ts';
 import { policy } from '../options/policy.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import type { ServedSession } from './served-session.ts';
-import { withoutCommits, withoutMisspellings } from '../compatibility/commit-options.ts';
-import { ignoreSpare } from '../compatibility/deprecations.ts';
+import { withoutCommits } from '../options/commit-options.ts';
+import { ignoreSpare } from '../options/warnings.ts';
 import { policyModuleCheck } from '../policies/policy-module.ts';
 import type { PolicyModule } from '../policies/policy-module.ts';
 
@@ -245,16 +245,15 @@ export const poolElementChecks: Checks<Omit<PoolElementOptions, 'commits' | 'res
   deregistrationTimeoutMs: milliseconds,
 };
 
-const allRegisterChecks: Checks<PoolElementOptions> = {
+export const registerChecks: Checks<PoolElementOptions> = {
   ...poolElementChecks,
   commits: flag,
   resumable: flag,
 };
 
-export const registerChecks = withoutMisspellings<PoolElementOptions>(allRegisterChecks, 'resumable');
 export const plainRegisterChecks = withoutCommits<PoolElementOptions>(
   'PoolElement.register',
-  allRegisterChecks,
+  registerChecks,
   'resumable',
 );
 

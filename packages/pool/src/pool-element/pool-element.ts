@@ -19,7 +19,6 @@ import {
 } from '../options/check-options.ts';
 import type { Given } from '../options/check-options.ts';
 import { registrarPlaces } from '../options/client-options.ts';
-import { isListenerArgument } from '../compatibility/deprecations.ts';
 import { poolRulesOf, timeoutMsBeside } from '../compatibility/pool-rules.ts';
 import type { PoolRules } from '../compatibility/pool-rules.ts';
 import { AcceptedSessions, roomForRejections } from './accepted-sessions.ts';
@@ -28,7 +27,7 @@ import { listenForClients } from './element-listener.ts';
 import type { ListenGuard } from './element-listener.ts';
 import { elementSeal } from './element-seal.ts';
 import { followCredentialKeys, pollCookieKeys } from './key-rotation.ts';
-import { asksForCommits } from '../compatibility/commit-options.ts';
+import { asksForCommits } from '../options/commit-options.ts';
 import { defaultDrainTimeoutMs, ElementService } from './element-service.ts';
 import { elementVariables, withClientEnvironment } from '../options/environment.ts';
 import { ExistingServer } from './existing-server.ts';
@@ -558,4 +557,9 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     for (const session of this.#sessions.open) session.abort();
     void this.#probes?.close();
   }
+}
+
+/** A method that is bound as a listener gets the name of a signal, or an event. */
+function isListenerArgument(value: unknown): boolean {
+  return typeof value === 'string' ? value.startsWith('SIG') : value instanceof Event;
 }

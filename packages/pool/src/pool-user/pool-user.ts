@@ -43,7 +43,7 @@ import { watchPool } from './pool-watch.ts';
 import { resolutionError } from './resolution-error.ts';
 import { RegistrarAttempts } from '../network/registrar-attempts.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
-import { asksForCommits } from '../compatibility/commit-options.ts';
+import { asksForCommits } from '../options/commit-options.ts';
 import { Session } from './session.ts';
 import { decodeToken, looksLikeToken } from './session-token.ts';
 import { checkCommitOptions, commitSessionChecks, sessionChecks } from './session-options.ts';

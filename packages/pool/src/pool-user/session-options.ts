@@ -1,5 +1,5 @@
 import type { SessionEngineOptions, SessionPosition } from '@rserpool/core';
-import { withoutCommits, withoutMisspellings } from '../compatibility/commit-options.ts';
+import { withoutCommits } from '../options/commit-options.ts';
 import type { SendOptions } from '../messages/application-message.ts';
 import type { DeriveState } from '../messages/state-parts.ts';
 import {
@@ -72,7 +72,7 @@ export interface SessionOptions extends OrUndefined<
   readonly signal?: AbortSignal | undefined;
 }
 
-const allSessionChecks: Checks<SessionOptions> = {
+export const commitSessionChecks: Checks<SessionOptions> = {
   connectTimeoutMs: milliseconds,
   deadlineMs: milliseconds,
   silenceTimeoutMs: milliseconds,
@@ -95,8 +95,7 @@ const allSessionChecks: Checks<SessionOptions> = {
   signal: abortSignal,
 };
 
-export const commitSessionChecks = withoutMisspellings<SessionOptions>(allSessionChecks, 'from');
-export const sessionChecks = withoutCommits<SessionOptions>('openSession', allSessionChecks, 'from');
+export const sessionChecks = withoutCommits<SessionOptions>('openSession', commitSessionChecks, 'from');
 
 /** @throws RSerPoolError invalid-argument for options that contradict the session's mode */
 export function checkCommitOptions({ commits, commitTimeoutMs, deriveState, resend }: SessionOptions): void {
@@ -142,7 +141,7 @@ export interface RequestOptions extends OrUndefined<SessionSendOptions> {
   readonly signal?: AbortSignal | undefined;
 }
 
-const allRequestChecks: Checks<RequestOptions> = {
+export const requestChecks: Checks<RequestOptions> = {
   timeoutMs: milliseconds,
   signal: abortSignal,
   position: (value) => value, // checked when the message is copied
@@ -150,5 +149,4 @@ const allRequestChecks: Checks<RequestOptions> = {
   streamId: integer(0, 0xffff),
 };
 
-export const requestChecks = withoutMisspellings<RequestOptions>(allRequestChecks, 'position');
-export const plainRequestChecks = withoutCommits<RequestOptions>('request', allRequestChecks, 'position');
+export const plainRequestChecks = withoutCommits<RequestOptions>('request', requestChecks, 'position');

@@ -11,7 +11,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 const built = (name: string): string => new URL(`../../dist/${name}.js`, import.meta.url).href;
 const start = `
   import { setTimeout as sleep } from 'node:timers/promises';
-  import { warnOnce } from '${built('compatibility/deprecations')}';
+  import { warnOnce } from '${built('options/warnings')}';
   import { consoleLog } from '${built('log')}';
   import { PoolElement, PoolUser, Registrar } from '${built('index')}';
   process.on('uncaughtException', ({ code, message }) => { console.log('uncaught', code ?? message); process.exit(1); });

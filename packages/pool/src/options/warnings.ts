@@ -1,0 +1,16 @@
+// Warnings about the way in which a program uses the library. They go to the process, not to a component's log.
+import { emitWarning } from '@rserpool/transport';
+
+/** The warnings that were given. Tests clear it. */
+export const warned = new Set<string>();
+
+export function warnOnce(text: string, type = 'DeprecationWarning'): void {
+  if (warned.has(text)) return;
+  warned.add(text);
+  emitWarning(`rserpool: ${text}`, type);
+}
+
+/** Programs share one object of settings between servers and clients. */
+export function ignoreSpare(owner: string, name: string): void {
+  warnOnce(`${owner} has no option '${name}', and ignores it`, 'Warning');
+}
