@@ -3,7 +3,7 @@ import type { CookieSeal } from '@rserpool/core';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { cookieSeal } from './pool-element-options.ts';
 
-/** The fingerprint of a pool without a key. */
+/** The fingerprint of a pool without a key, and the word for that key in a key list. */
 export const noKey = 'none';
 
 interface Key {
@@ -18,13 +18,24 @@ export type Keys = readonly [Key, ...Key[]];
 
 /**
  * Reads keys as people paste them: in quotes, with spaces, or one a line.
+ * After the first key, `none` opens what a server without a key has sealed.
  * @param text empty for a key that everybody knows
  * @throws RSerPoolError invalid-argument, without any of the text
  */
 export function stateKeys(text: string): Keys {
-  if (text === '') return [stateKey(new Uint8Array(32), 0, noKey)];
+  if (text === '') return [wellKnownKey()];
   const [first = '', ...others] = text.split(/[\s,;'"]+/).filter((part) => part !== '');
-  return [parsedKey(first), ...others.map(parsedKey)];
+  if (first === noKey) {
+    const message =
+      "key: 'none' cannot be the first or only key, because the first key encrypts. Make a key with 'openssl rand -hex 32', and list it first: 'KEY,none'.";
+    throw new RSerPoolError(ErrorCode.invalidArgument, message);
+  }
+  return [parsedKey(first), ...others.map((part) => (part === noKey ? wellKnownKey() : parsedKey(part)))];
+}
+
+/** Stored tokens that were sealed without a state key have these bytes and this id. */
+function wellKnownKey(): Key {
+  return stateKey(new Uint8Array(32), 0, noKey);
 }
 
 function parsedKey(text: string): Key {

@@ -12,7 +12,7 @@ export const credentialFiles = {
   stateKey: 'state.key',
 } as const;
 
-/** The keys that protect the state of sessions, written as RSERPOOL_KEY is. Only the credentials of servers have them. */
+/** The keys that protect the state of sessions, written as RSERPOOL_KEY is, but without `none`. Only the credentials of servers have them. */
 export function credentialStateKey(
   { credential }: { readonly credential?: string | undefined },
   read = readTextFile,
@@ -22,6 +22,12 @@ export function credentialStateKey(
   const keys = read('credential', path)
     .split(/[\s,;'"]+/)
     .filter(Boolean);
+  // The message API reads this file too, and has no cookies that were sealed without a key.
+  if (keys.includes('none'))
+    throw wrongFile(
+      'credential',
+      `${path}: a key file cannot list 'none'; set RSERPOOL_KEY to 'KEY,none' instead`,
+    );
   if (keys.length === 0 || !keys.every((key) => /^[\da-f]{64}$/i.test(key)))
     throw wrongFile('credential', `${path}: expected keys of 64 hexadecimal digits`);
   return keys.join(',');

@@ -3,7 +3,9 @@ import type { CallServer, StateSealing } from '@rserpool/call-engine';
 import { ErrorCode, RSerPoolError } from '@rserpool/pool';
 import type { Log } from '@rserpool/pool';
 import {
+  consoleLog,
   credentialStateKey,
+  guardedLog,
   misspeltVariableTexts,
   noKey,
   readVariable,
@@ -42,6 +44,11 @@ export class StateKeys implements StateSealing {
     if (key === '' && this.#readsEnvironment) warnAboutMisspeltVariables(['key']);
     this.#credential = key === '' ? withEnvironment(options).credential : undefined;
     this.keys = stateKeys(key || (credentialStateKey({ credential: this.#credential }) ?? ''));
+    if (this.keys.slice(1).some(({ fingerprint }) => fingerprint === noKey))
+      guardedLog(options.log ?? consoleLog)('warn', 'keyless tokens accepted', {
+        text: "The key list has 'none', so anybody can forge session tokens and journals. Remove it once the tokens that were made without a key have been saved again.",
+        pool,
+      });
   }
 
   /** What to do if there is no key. It can name a folder, so it is not for clients. */
