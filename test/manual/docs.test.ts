@@ -65,19 +65,21 @@ test('every page that a comment, a help text or an error message cites exists', 
   expect(broken.map(([text]) => text)).toEqual([]);
 });
 
-test.each(files.filter((path) => path.startsWith('docs/rpc/')))(
-  '%s names no flag of the older entry points',
-  (page) => {
-    const compilerOption = /"strict": true|--strict\b/g;
-    expect(read(page).replace(compilerOption, '')).not.toMatch(/\b(strict|unwind|strictHooks)\b/);
-  },
+const manualPages = files.filter((path) =>
+  /^((packages\/[^/]+\/|examples\/.*)?README|SECURITY|docs\/.*)\.md$/.test(path),
 );
 
-test('only the pages on upgrades and stored formats speak of past releases', () => {
-  const pastRelease = /\b(release|version)s? 0\.[1-5]\b|(?<![\d.])0\.[1-5]\.0(?!\.?\d)/i;
-  const mayDoSo = /^docs\/(operations\/upgrading|reference\/(older-|formats\/))/;
-  const pages = files.filter((path) => /^(README|docs\/.*)\.md$/.test(path) && !mayDoSo.test(path));
-  expect(pages.length).toBeGreaterThan(40);
+test('the manual names no removed entry point or option', () => {
+  const removed =
+    /rserpool\/(handler|browser|testing)\b|\b(strictHooks|moveAfterEachCall|callerHeaders|call\.checkpoint)\b|`(strict|unwind)(: true)?`/;
+  expect(manualPages.length).toBeGreaterThan(40);
+  expect(manualPages.filter((page) => removed.test(read(page)))).toEqual([]);
+});
+
+test('only the pages on upgrades and stored formats speak of releases before 0.8.0', () => {
+  const pastRelease = /\b(release|version)s? 0\.[1-7]\b|(?<![\d.])0\.[1-7]\.0(?!\.?\d)/i;
+  const mayDoSo = /^docs\/(operations\/upgrading|reference\/formats\/)/;
+  const pages = manualPages.filter((path) => !mayDoSo.test(path));
   expect(pages.filter((page) => pastRelease.test(read(page)))).toEqual([]);
 });
 

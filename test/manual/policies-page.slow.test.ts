@@ -20,11 +20,11 @@ test('the policy compiles, and spreads a burst by capacity', async () => {
   const compiler = join(root, 'node_modules/typescript-native/bin/tsc');
   await runNode(project, compiler, ...'--strict --module nodenext --types node counted.mts'.split(' '));
   const script = `
-    import { connect, Registrar, serve, silent } from 'rserpool';
+    import { connect, Registrar, serve, silent } from 'rserpool/rpc';
     import policy from './counted.mjs';
     const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', policies: [policy], log: silent });
     const shared = { registrars: [registrar.asapAddress], log: silent };
-    for (const capacity of [1, 2, 4]) await serve('P', { who: () => capacity }, { ...shared, policyModule: policy, capacity });
+    for (const capacity of [1, 2, 4]) await serve('P', { who: () => capacity }, { ...shared, methods: ['who'], policyModule: policy, capacity });
     const pool = connect('P', { ...shared, policies: [policy] });
     const answers = await Promise.all(Array.from({ length: 70 }, () => pool.who()));
     console.log(JSON.stringify([1, 2, 4].map((capacity) => answers.filter((each) => each === capacity).length)));

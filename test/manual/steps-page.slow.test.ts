@@ -3,7 +3,6 @@ import { until } from '@rserpool/testkit/until';
 import type { Call, StreamStep } from 'rserpool/rpc';
 import { CallError, silent } from 'rserpool/rpc';
 import { testPool } from 'rserpool/rpc/testing';
-import { testPool as olderTestPool } from 'rserpool/testing';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { evaluate, examples } from './page-examples.ts';
 
@@ -303,23 +302,4 @@ test('a model that is always interrupted starts five times', async () => {
   for (let start = 1; start <= 5; start++) await expect(run()).rejects.toThrow(/^interrupted$/);
   await expect(run()).rejects.toMatchObject({ code: 'too-many-restarts' });
   expect(runs).toBe(5);
-});
-
-test('checkpoints convert each file once: through a failover, a retry and a second job', async () => {
-  const converted = new Ledger();
-  const run = (file: string, { key }: Call): Promise<unknown> =>
-    converted.enter(file, { idempotencyKey: key });
-  await using converter = await olderTestPool({ run }, options);
-  const Jobs = evaluate(`class { ${examples('reference/older-entry-points.md', 'Checkpoints')[0]} }`, {
-    converter,
-  }) as new () => { convert(job: { jobId: string; files: string[] }): void };
-  await using pool = await olderTestPool(Jobs, options);
-  const jobs = pool.session();
-  const convert = (jobId: string): Promise<void> =>
-    jobs.convert({ jobId, files: jobId.split(' ') }, { key: jobId });
-  converted.mishaps.push(fine, () => pool.crashServers(), fine, broken);
-  await expect(convert('a b c')).rejects.toMatchObject({ code: 'failed' });
-  await convert('a b c');
-  await convert('d e f g');
-  expect(converted.entries.join('')).toBe('abcdefg');
 });
