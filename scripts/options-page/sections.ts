@@ -31,8 +31,7 @@ const sharedBy = (side: string): string =>
 export const preface = `# Options
 
 This page lists the options of \`rserpool\`, \`rserpool/rpc\`, \`rserpool/rpc/handler\` and \`rserpool/rpc/browser\` with their types, defaults and meanings, and what the main functions return. Most
-programs need only \`methods\`, \`key\`, \`registrars\` and \`credential\`. In each section the most common options come first. The deprecated \`serve\`, \`connect\` and \`handler\` have
-[further options and other defaults](older-entry-points.md#dropped-options).
+programs need only \`methods\`, \`key\`, \`registrars\` and \`credential\`. In each section the most common options come first.
 
 A name that ends in \`Ms\` is a time in milliseconds. A default such as \`RSERPOOL_KEY\` is an environment variable. A wrong
 value or an unknown name is an error with the code \`invalid-argument\`. \`Registrar\`, \`PoolElement\` and \`PoolUser\` only warn of an unknown name, unless it looks like a misspelling of an option other than \`from\`, \`position\` and \`resumable\`. An option that is an object, such as
@@ -223,7 +222,7 @@ Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames} and \
   {
     heading: '### `compatibility`',
     introduction:
-      '`Registrar`, `PoolElement`, `PoolUser` and [the older entry points](older-entry-points.md) take this option. `rserpool/rpc` rejects it, and ignores the environment variable.',
+      '`Registrar`, `PoolElement` and `PoolUser` take this option. `rserpool/rpc` rejects it, and ignores the environment variable.',
     types: ['PoolElementOptions', 'PoolUserOptions', 'RegistrarOptions'],
   },
   {
