@@ -6,8 +6,6 @@ export { PoolRun } from './client/pool-run.ts';
 export type { RunOptions } from './client/pool-run.ts';
 export { runOnAll } from './client/run-on-all.ts';
 export { startInSlurm } from './client/slurm.ts';
-export { hasEarlierMeaning } from './compatibility/earlier-jobs.ts';
-export { runRulesOf } from './compatibility/run-rules.ts';
 export { runPpid, timingThatKeeps } from './conversation.ts';
 export { usableTmpdir } from './element/scratch-space.ts';
 export { scriptingPool, serveScripting } from './element/serve-scripting.ts';

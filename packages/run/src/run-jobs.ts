@@ -2,6 +2,7 @@ import { mkdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { ErrorCode, RSerPoolError } from '@rserpool/pool';
 import type { PoolUser, PoolUserOptions } from '@rserpool/pool';
+import { CommandLineJobs } from './client/command-line.ts';
 import type { CommandLine } from './client/command-line.ts';
 import { readEnvironment } from './client/environment.ts';
 import { Here } from './client/here.ts';
@@ -14,11 +15,8 @@ import type { ReporterOptions } from './client/job-reporter.ts';
 import { PoolRun } from './client/pool-run.ts';
 import type { RunOptions } from './client/pool-run.ts';
 import { runOnAll } from './client/run-on-all.ts';
-import { openInput } from './client/value-files.ts';
+import { openInput, ValueFiles } from './client/value-files.ts';
 import type { WrapPipe } from './client/value-files.ts';
-import type { Conventions } from './compatibility/earlier-settings.ts';
-import { meaningOf, rulesOfRun } from './compatibility/meaning.ts';
-import type { RunRules } from './compatibility/run-rules.ts';
 import { maxKeepMs, timingThatKeeps } from './conversation.ts';
 import { scriptingPool } from './element/serve-scripting.ts';
 import { wrongInput } from './errors.ts';
@@ -38,7 +36,7 @@ import type { MachineOptions } from './private-pool/machines.ts';
 import { isThisMachine } from './ssh/logins.ts';
 
 /** Of each output of a job, if that has to become a string of JSON or a cell of a table. */
-const defaultMaxTextBytes = 32 * 2 ** 20;
+const maxTextBytes = 32 * 2 ** 20;
 
 export interface RunJobsOptions
   extends
@@ -50,8 +48,6 @@ export interface RunJobsOptions
     Pick<HistoryOptions, 'skipsChecks'>,
     MachineOptions {
   readonly client?: PoolUserOptions | undefined;
-  /** Default: that of `client`, or else the meaning that `jobLog` has recorded. */
-  readonly compatibility?: PoolUserOptions['compatibility'];
   /** Path of the SSH key that signs the jobs. */
   readonly sign?: string | undefined;
   /** Each job begins with a copy of this folder. */
@@ -83,8 +79,6 @@ export type RunSummary = Readonly<Record<'total' | 'succeeded' | 'failed' | 'rep
 type Settings = RunJobsOptions &
   PlanOptions &
   ReporterOptions &
-  Conventions &
-  Pick<HistoryOptions, 'trustsLog' | 'label'> &
   Pick<RunOptions, 'pool' | 'retries' | 'tell' | 'here'> & { readonly splitsValues?: boolean };
 
 /**
@@ -107,11 +101,8 @@ export async function runJobs(
     write: () => Promise.resolve(),
     ...options,
   };
-  const rules = rulesOfRun(defaulted);
-  const slurm = rules.adaptSlurm?.(options.slurm) ?? options.slurm;
-  const given = { ...rules.options, ...defaulted, ...hereOf(work, defaulted), slurm, label: rules.label };
-  const source = await unlessAborted(sourceOf(work, given, rules), given.signal);
-  const settings: Settings = { ...given, ...source.conventions };
+  const settings: Settings = { ...defaulted, ...hereOf(work, defaulted) };
+  const source = await unlessAborted(sourceOf(work, settings), settings.signal);
   try {
     return await (settings.isDryRun === true ? printCommands : runInPool)(source, settings);
   } finally {
@@ -175,18 +166,13 @@ function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
 interface Source extends Pick<RunOptions, 'environment'> {
   readonly plan: JobPlan;
   readonly history: JobHistory | undefined;
-  readonly conventions?: Conventions;
   readonly count?: number | undefined;
   /** Instead of the plan's jobs: one for each block of `pipe`, or without that for each machine. */
   readonly newJob?: (stdin?: string) => Job;
   readonly pipe?: Omit<NonNullable<RunOptions['pipe']>, 'newJob'>;
 }
 
-async function sourceOf(
-  work: Parameters<typeof runJobs>[0],
-  settings: Settings,
-  rules: RunRules,
-): Promise<Source> {
+async function sourceOf(work: Parameters<typeof runJobs>[0], settings: Settings): Promise<Source> {
   if (!('words' in work)) {
     const source = await planned(work, [], settings);
     return { ...source, count: Array.isArray(work) ? await source.plan.preview() : undefined };
@@ -196,13 +182,10 @@ async function sourceOf(
     if (!told.has(text)) settings.tell(text);
     told.add(text);
   };
-  const { jobs, conventions } = await meaningOf(work, { ...settings, tell }, rules);
+  const files = new ValueFiles(settings.directory, tell, settings.wrapPipe);
+  const jobs = new CommandLineJobs(work, { ...settings, tell }, files);
   const { each, returns = [], grouping, hasHeader } = work;
-  const trustsLog = each === undefined && settings.trustsLog; // the blocks of a pipe all have one command
-  const source = {
-    ...(await planned(jobs, returns, { ...settings, ...conventions, trustsLog })),
-    conventions,
-  };
+  const source = await planned(jobs, returns, settings);
   const { plan } = source;
   if (each === undefined) return { ...source, count: jobs.canRepeat ? await plan.preview() : undefined };
   const jobAt = (seq: number): Job => jobs.job({ seq, values: [], names: [] });
@@ -232,33 +215,24 @@ async function planned(
 
 async function printCommands(
   { plan, newJob, pipe }: Source,
-  { write, tag, maxJobs = Infinity, printsBareCommands = false }: Settings,
+  { write, tag, maxJobs = Infinity }: Settings,
 ): Promise<RunSummary> {
   let total = 0;
   const print = (job: Job): Promise<void> => {
     const shown = inSlot(job, (total++ % maxJobs) + 1);
-    return write(
-      'stdout',
-      Buffer.from(commandLine(shown.command, tagOf(shown, tag && !printsBareCommands, ''))),
-    );
+    return write('stdout', Buffer.from(commandLine(shown.command, tagOf(shown, tag, ''))));
   };
   if (newJob === undefined) for await (const job of plan) await print(job);
-  else if (pipe === undefined || printsBareCommands) await print(newJob());
+  else if (pipe === undefined) await print(newJob());
   else
     for (const blocks = pipeBlocks(pipe.stream, pipe); (await blocks.next()).done !== true;)
       await print(newJob());
   return { total, succeeded: 0, failed: 0, repeated: 0, exitCode: 0 };
 }
 
-async function environmentOf({
-  env,
-  setup,
-  directory,
-  sendsIgnoredEnv,
-}: Settings): Promise<RunOptions['environment']> {
+async function environmentOf({ env, setup, directory }: Settings): Promise<RunOptions['environment']> {
   const folder = env === undefined ? undefined : resolve(directory, env);
-  const reading =
-    (env ?? setup) === undefined ? undefined : readEnvironment(folder, setup ?? '', sendsIgnoredEnv);
+  const reading = (env ?? setup) === undefined ? undefined : readEnvironment(folder, setup ?? '');
   return reading?.catch((thrown: unknown) => Promise.reject(wrongInput(thrown)));
 }
 
@@ -267,10 +241,10 @@ function reporting(
   history: JobHistory | undefined,
   settings: Settings,
 ): Pick<RunOptions, 'onStart' | 'onAttempt' | 'onRepeat' | 'onEnd' | 'maxOutputBytes'> {
-  const { json = false, results, maxOutputBytes, maxTextBytes = defaultMaxTextBytes } = settings;
+  const { json = false, results, maxOutputBytes } = settings;
   const isText = results === undefined ? json : tableFormat(results) !== undefined;
   const callerSettings = settingDigests(process.env);
-  let hasTold = settings.isTerse ?? false;
+  let hasTold = false;
   return {
     onAttempt: (job, attempt) => {
       const { settings: ofMachine, request, host } = attempt;
@@ -307,7 +281,7 @@ async function runFrom(
   reporter: JobReporter,
   settings: Settings & RunOptions,
 ): Promise<RunSummary> {
-  const { halt, countsFailures = false, readAhead = 1_000 } = settings;
+  const { halt, readAhead = 1_000 } = settings;
   const announced = (job: Job): Job => {
     reporter.add(job);
     return job;
@@ -344,13 +318,7 @@ async function runFrom(
     const { total, succeeded, failed, repeated } = run.state;
     if (succeeded + failed < total)
       settings.tell(`--halt has stopped the run after ${succeeded + failed} jobs`);
-    return {
-      total,
-      succeeded,
-      failed,
-      repeated,
-      exitCode: exitCodeOf(run, countsFailures ? undefined : halt),
-    };
+    return { total, succeeded, failed, repeated, exitCode: exitCodeOf(run, halt) };
   } finally {
     leaveSlurm?.();
     await unwatch?.();

@@ -1,7 +1,6 @@
 export { admissionKinds } from './admission/admission-control.ts';
 export { isAbandoned } from './sessions/call.ts';
 export type { Call } from './sessions/call.ts';
-export { saraRulesOf } from './compatibility/sara-rules.ts';
 export { AnsweringServer } from './demo/answering-server.ts';
 export { Phone } from './demo/phone.ts';
 export type { PhoneCall } from './demo/phone.ts';

@@ -9,7 +9,6 @@ import { ServerPool, withoutLoad } from './availability/server-pool.ts';
 import type { ServerPoolOptions } from './availability/server-pool.ts';
 import type { ServerProbe } from './availability/server-probes.ts';
 import { Servers } from './availability/servers.ts';
-import { saraRulesOf } from './compatibility/sara-rules.ts';
 import { sourceTest } from './forwarding/allowed-sources.ts';
 import type { DataPlane, DataPlaneContext, DataPlaneOptions } from './forwarding/data-plane.ts';
 import { dataPlaneFor, whyUnusable } from './forwarding/data-planes.ts';
@@ -88,7 +87,7 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
       onCallGone: (call) => this.#partnership?.replication.onCallGone(callKey(call)),
     };
     this.#plane = dataPlaneFor({
-      options: { ...saraRulesOf(options.user).options, ...options },
+      options,
       hasPartner: options.partner !== undefined,
       onProbe: () => this.#partnership?.onProbe() ?? false,
       hostWith: (transmitter) => Object.assign(this.#newHost(), transmitter),

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { saraRulesOf } from '../src/compatibility/sara-rules.ts';
 import { partnerMessages } from '../src/recovery/partner-messages.ts';
 import type { SipAddress } from '../src/sessions/address.ts';
 import { bindingResponse } from '../src/sessions/sip/stun.ts';
@@ -83,29 +82,6 @@ test.each([
     scene.wait(14_000);
     expect(scene.dispatcher.calls.countOf(one.elementId)).toBe(0);
   }
-});
-
-test("with '0.2', a call rings on without its connection", () => {
-  const scene = new ConnectedScene(saraRulesOf({ compatibility: '0.2' }).options);
-  const flow = scene.connect(outside);
-  register(scene, flow);
-  scene.reply(scene.ask('INVITE', { from: behindNat }, flow), 180);
-  expect(scene.dispatcher.ringingOnConnections()).toEqual([]);
-  expect([...scene.disconnect(flow), ...scene.wait(60_000)]).toEqual([]);
-  expect(scene.dispatcher.calls.countOf(one.elementId)).toBe(1);
-});
-
-test("with '0.2', a repeated request finds a phone's new connection, and not its neighbour", () => {
-  const scene = new ConnectedScene(saraRulesOf({ compatibility: '0.2' }).options);
-  const flow = scene.connect(outside);
-  register(scene, flow);
-  scene.call({ from: behindNat, body: audio(outside) }, flow);
-  scene.askBack('INFO', {});
-  expect(scene.disconnect(flow)).toEqual([]);
-  const again = scene.connect({ ...outside, port: 61_001 });
-  register(scene, again);
-  expect(scene.askBack('INFO', {}).to).toEqual(again);
-  expect(scene.opened).toEqual([]);
 });
 
 test('a response goes over the connection that has replaced that of its request', () => {

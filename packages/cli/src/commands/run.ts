@@ -5,7 +5,6 @@ import { runJobs, runPpid, splitCommandLine } from '@rserpool/run';
 import { ExitCode } from '../exit-code.ts';
 import { RunTerminal } from '../output/run-progress.ts';
 import { type CommandMaker, defineCommand } from '../program/define-command.ts';
-import { compatibleValues } from '../run/compatibility.ts';
 import { handleHangUp } from '../run/hang-up.ts';
 import { withParallelAliases } from '../run/parallel-aliases.ts';
 import { withParallelRefusals } from '../run/parallel-refusals.ts';
@@ -66,8 +65,7 @@ const command = defineCommand({
     '(program, machine, nobody). done also has exitCode, signal, startedAtMs, runtimeMs, stdout and',
     'stderr. summary counts the jobs: total, succeeded, failed, repeated.',
   ],
-  async run({ output, log, interruption }, given, words) {
-    const values = compatibleValues(given);
+  async run({ output, log, interruption }, values, words) {
     checkOptions(values, words);
     checkStandardInput(values, words);
     const options = runOptionsOf(values);

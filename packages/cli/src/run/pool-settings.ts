@@ -78,13 +78,8 @@ export const usesSsh = (values: Pick<PoolValues, 'sshlogin' | 'sshloginfile'>): 
 export function poolOptions(
   values: PoolValues,
   pool: string,
-): Pick<RunJobsOptions, 'pool' | 'compatibility' | 'client' | 'sign' | 'slurm' | 'ssh'> {
-  const common = {
-    pool,
-    compatibility: values.compatibility,
-    ssh: sshOf(values),
-    slurm: slurmOf(values, pool),
-  } as const;
+): Pick<RunJobsOptions, 'pool' | 'client' | 'sign' | 'slurm' | 'ssh'> {
+  const common = { pool, ssh: sshOf(values), slurm: slurmOf(values, pool) } as const;
   if (hasOnlyPrivateMachines(common)) return common;
   return { ...common, client: clientOptions(values, 'connects'), sign: values.sign };
 }
@@ -117,7 +112,7 @@ function slurmOf(values: PoolValues, pool: string): RunJobsOptions['slurm'] {
   };
 }
 
-/** Makes a machine join the registrars' pool, as all did in releases 0.1 and 0.2. Undefined without the options that those needed. */
+/** Makes a machine join the registrars' pool. Undefined without the options that this needs. */
 function elementCommand(values: PoolValues, pool: string): readonly string[] | undefined {
   const { sign, registrar, announce, credential, slurmCredential, requireLabel: label } = values;
   const allow = resolve(`${sign?.replace(/\.pub$/, '') ?? ''}.pub`);

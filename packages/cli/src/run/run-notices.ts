@@ -1,6 +1,6 @@
 import { hasOnlyPrivateMachines, hasOnlyThisMachine, isExported, type RunJobsOptions } from '@rserpool/run';
 import { bringsMachines } from './pool-settings.ts';
-import { envNames, namesFiles, rulesFor } from './run-options.ts';
+import { envNames, namesFiles } from './run-options.ts';
 import type { RunValues } from './run-settings.ts';
 
 /** Where a command line may not do what a user of GNU parallel expects. */
@@ -11,7 +11,7 @@ export function* noticesFor(values: RunValues, options: RunJobsOptions): Generat
     yield 'the options in $PARALLEL are not read; put them on the command line, or into --config';
   const unset = envNames(values).filter((name) => !isExported(name, process.env));
   if (unset.length > 0) yield `--env leaves out what is neither exported nor a folder: ${unset.join(', ')}`;
-  if (ssh === undefined || hasOnlyThisMachine(options) || rulesFor(values).options?.isTerse === true) return;
+  if (ssh === undefined || hasOnlyThisMachine(options)) return;
   if ((spread || spreadWords) && (ssh.logins.length > 1 || maxJobs === undefined))
     yield '-X and -m make as many jobs as -j says or this machine has CPUs, however many slots the hosts have';
   if (dryRun) return;

@@ -1,13 +1,7 @@
 import { statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { isAbsolute, resolve, sep } from 'node:path';
-import {
-  type CommandLine,
-  isExported,
-  type RunJobsOptions,
-  runRulesOf,
-  splitCommandLine,
-} from '@rserpool/run';
+import { type CommandLine, isExported, type RunJobsOptions, splitCommandLine } from '@rserpool/run';
 import { wrongOption } from '../settings/option-file.ts';
 import { bringsMachines, poolOptions, usesSsh } from './pool-settings.ts';
 import { blockBytes, type RunValues } from './run-settings.ts';
@@ -61,7 +55,7 @@ function givenOptions(values: RunValues, words: readonly string[]) {
     '--joblog': values.joblog,
     '--return': values.return.length > 0,
     '--halt': values.halt,
-    '--halt with %': !rulesFor(values).readsEarlierLines && values.halt?.isPercent,
+    '--halt with %': values.halt?.isPercent,
     '--ungroup': values.ungroup,
     '--line-buffer': values.lineBuffer,
     '--json': values.json,
@@ -79,7 +73,7 @@ export function checkOptions(values: RunValues, words: readonly string[]): void 
   const given = new Set(
     entries.filter(([, value]) => value !== undefined && value !== false).map(([name]) => name),
   );
-  // The run's own workers put files into the folder of --wd. A standing pool may have older machines.
+  // The run's own workers put files into the folder of --wd. The machines of a standing pool do not.
   const isAllowed = (option: string, other: Given): boolean =>
     option === '--wd' && other !== '--env or --setup' && usesSsh(values);
   for (const [option, others] of Object.entries(conflicts)) {
@@ -180,7 +174,7 @@ export function runOptionsOf(values: RunValues): RunJobsOptions {
     retries: values.retries,
     halt: values.halt,
     time: values.time ?? values.timeout,
-    retriesTimeouts: values.time === undefined && rulesFor(values).retriesTimeouts,
+    retriesTimeouts: values.time === undefined,
     memory: values.memory,
     keepMs: values.keep,
     keepOrder: values.keepOrder,
@@ -240,16 +234,13 @@ function workdirOf({ wd }: RunValues): string | undefined {
   throw wrongOption('--wd', `expected a folder of the machines, got '${wd === '' ? '' : path}'`);
 }
 
-/** `+log` adds to `log`, as all logs are added to. Version 0.1 took the sign for a part of the name. */
+/** `+log` adds to `log`, as all logs are added to. A stored log may have the sign in its name. */
 function logPath({ joblog: path, dryRun, resume, resumeFailed }: RunValues): string | undefined {
   if (dryRun && !resume && !resumeFailed) return undefined;
   return path === undefined || statSync(path, { throwIfNoEntry: false }) !== undefined
     ? path
     : path.replace(/^\+/, '');
 }
-
-export const rulesFor = (values: RunValues): ReturnType<typeof runRulesOf> =>
-  runRulesOf({ compatibility: values.compatibility, environment: false }, logPath(values));
 
 export const isFolder = (path: string): boolean =>
   statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;

@@ -71,7 +71,7 @@ const valueSettings = inGroup('Values', {
   pipe: flag('cut standard input into blocks of whole lines, and give each job one as its standard input'),
   block: withDefault(
     parsed('<size>', 'size of a block for --pipe: 500K, 10M; k and m count in thousands', (given) => {
-      blockBytes(given); // the size itself depends on --compatibility
+      blockBytes(given); // only checks it, so that the help shows the default as text
       return given;
     }),
     '1M',

@@ -1,7 +1,7 @@
 import { open } from 'node:fs/promises';
 import type { Log } from '@rserpool/pool';
 import { type HostAndPort, type HttpServer, hostAndPortText } from '@rserpool/pool/internal';
-import { SaraDispatcher, saraRulesOf } from '@rserpool/sara';
+import { SaraDispatcher } from '@rserpool/sara';
 import { LogFile } from '@rserpool/transport/log-file';
 import { idText } from '@rserpool/wire';
 import { CommandError, ExitCode } from '../exit-code.ts';
@@ -85,10 +85,8 @@ export const dispatcherCommand = defineCommand({
       await dispatcher.start();
       tell('started', `started`, { pid: process.pid, http: http?.address });
       await Promise.race([interruption.wait(), failed]);
-      if (!(await Promise.race([dispatcher.handOver(values.handoverLimit), failed]))) {
-        if (saraRulesOf(values).failsWithoutSuccessor) throw failedHandover(dispatcher);
-        log('warn', 'no other dispatcher has taken over', { calls: dispatcher.calls.length });
-      }
+      if (!(await Promise.race([dispatcher.handOver(values.handoverLimit), failed])))
+        throw failedHandover(dispatcher);
     } finally {
       await dispatcher.stop();
       await http?.close();

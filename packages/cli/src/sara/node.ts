@@ -6,7 +6,6 @@ import {
   LoadMeter,
   reportLoad,
   reportSentSip,
-  saraRulesOf,
   shareAddress,
   sipServerCheck,
   untilDrained,
@@ -136,14 +135,11 @@ export const nodeCommand = defineCommand({
     await element.deregister();
     const server = element.address.replace(/^\w+:\/\//, '');
     const limitMs = dispatchers.length === 0 ? 0 : values.drainLimit;
-    const { drainsRegistrations } = saraRulesOf(values);
-    const drain = { limitMs, drainsRegistrations };
-    const { calls = 0, registrations = 0 } = await untilDrained(server, dispatchers, drain, (remaining) => {
+    const { calls = 0, registrations = 0 } = await untilDrained(server, dispatchers, limitMs, (remaining) => {
       if (json) output.json({ event: 'draining', ...remaining });
-      else output.line(drainsRegistrations ? drainText(remaining) : callsText(remaining.calls));
+      else output.line(drainText(remaining));
     });
     endReports?.();
-    if (!drainsRegistrations) return ExitCode.ok;
     if (calls > 0) log('warn', 'calls still go on at the server after --drain-limit', { calls });
     if (registrations === 0) return ExitCode.ok;
     throw new CommandError(
@@ -153,9 +149,7 @@ export const nodeCommand = defineCommand({
   },
 });
 
-const unknown = 'no dispatcher says how many';
-const callsText = (calls: number | undefined): string => `gets no new calls; ${calls ?? unknown} go on`;
-
 function drainText({ calls, registrations }: Remaining): string {
-  return `${callsText(calls)}; ${registrations ?? unknown} registrations remain`;
+  const unknown = 'no dispatcher says how many';
+  return `gets no new calls; ${calls ?? unknown} go on; ${registrations ?? unknown} registrations remain`;
 }

@@ -1,6 +1,5 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { rulesOf } from '@rserpool/pool/internal';
 import { scriptingPool } from '@rserpool/run';
 import {
   Campaign,
@@ -31,7 +30,6 @@ import { CommandError, ExitCode } from '../exit-code.ts';
 import type { CommandContext } from '../program/define-command.ts';
 import { bringsMachines } from '../run/pool-settings.ts';
 import { version } from '../version.ts';
-import { simRules } from './compatibility.ts';
 import { poolRunner } from './pool-runner.ts';
 import { printResult } from './print-result.ts';
 import { ResultWriter, type WrittenResult } from './result-writer.ts';
@@ -159,7 +157,7 @@ function runOptionsOf(
     precision,
     workers,
     quick,
-    stallTimeout: stallTimeoutMs = rulesOf(simRules, values).stallTimeoutMs,
+    stallTimeout: stallTimeoutMs = 30_000,
     repetitions = quick ? 1 : undefined,
   } = values;
   const {

@@ -13,7 +13,7 @@ import { RowReader } from '../jobs/row-reader.ts';
 import type { RowOptions } from '../jobs/row-reader.ts';
 import { templateChecks } from '../jobs/template-checks.ts';
 import { textLines } from '../jobs/text-lines.ts';
-import type { OpenValues, ValueFiles } from './value-files.ts';
+import type { ValueFiles } from './value-files.ts';
 
 /** Jobs as GNU parallel describes them. */
 export interface CommandLine extends RowOptions, FillOptions {
@@ -43,32 +43,23 @@ export interface CommandLine extends RowOptions, FillOptions {
 
 interface Context {
   readonly results?: string | undefined;
-  /** Each line of a value after `:::` is a value, as in GNU parallel. Release 0.2 kept it whole. */
+  /** Each line of a value after `:::` is a value, as in GNU parallel. */
   readonly splitsValues?: boolean | undefined;
   readonly tell: (text: string) => void;
 }
 
-/** The jobs of a command line. Everything throws RSerPoolError invalid-argument for what its user has to correct. */
-export interface LineJobs extends AsyncIterable<Job> {
-  /** Whether they can be iterated more than once. */
-  readonly canRepeat: boolean;
-  job(row: JobValues): Job;
-}
-
-type Files = Pick<ValueFiles, 'isPipe'> & { readonly open: OpenValues };
-
-/** Makes jobs while they are needed. */
-export class CommandLineJobs implements LineJobs {
+/** Makes jobs while they are needed. Everything throws RSerPoolError invalid-argument for what its user has to correct. */
+export class CommandLineJobs implements AsyncIterable<Job> {
   readonly line: CommandLine;
   readonly #context: Context;
-  readonly #files: Files;
+  readonly #files: ValueFiles;
   readonly #template: JobTemplate;
   readonly #sources: readonly [ValueSource, ...ValueSource[]];
   readonly #check: (job: JobValues) => void;
   readonly #exported = { ...process.env };
   readonly #variables: Job['variables'];
 
-  constructor(line: CommandLine, context: Context, files: Files) {
+  constructor(line: CommandLine, context: Context, files: ValueFiles) {
     const { argFiles = [], inputs = [], returns = [], variables = [], replace, repeatsWords } = line;
     const { command, words, sources } = splitCommandLine(line.words);
     const file = (path: string): ValueSource => ({ type: 'file', items: [path], isLinked: false });
@@ -95,7 +86,7 @@ export class CommandLineJobs implements LineJobs {
     }
   }
 
-  /** False if values come from a pipe. */
+  /** Whether the jobs can be iterated more than once. False if values come from a pipe. */
   get canRepeat(): boolean {
     return this.#sources.every(
       ({ type, items }) => type === 'values' || !items.some((path) => this.#files.isPipe(path)),

@@ -17,8 +17,6 @@ export interface SessionOptions {
   readonly pool: string;
   /** An element that sends nothing for this time while others answer is lost, and its job runs elsewhere. Default {@link defaultKeepMs}. */
   readonly keepMs?: number | undefined;
-  /** Its job ends then, also if no other element answers. */
-  readonly endsSilentJobs?: boolean | undefined;
   /** Slots that a job takes. Default 1. */
   readonly cpus?: number | undefined;
   readonly signal: AbortSignal;
@@ -84,9 +82,12 @@ export class ElementSession {
     run: string,
     options: SessionOptions,
   ): Promise<ElementSession> {
-    const { pool, signal, keepMs = defaultKeepMs, endsSilentJobs = false } = options;
-    const silenceTimeoutMs = endsSilentJobs ? Math.max(keepMs, leastSilenceMs) : maxKeepMs;
-    const session = await user.newSession(pool, { silenceTimeoutMs, deadlineMs, signal }, { first: element });
+    const { pool, signal } = options;
+    const session = await user.newSession(
+      pool,
+      { silenceTimeoutMs: maxKeepMs, deadlineMs, signal },
+      { first: element },
+    );
     return new ElementSession(session, element, run, options);
   }
 

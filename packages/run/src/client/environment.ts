@@ -25,15 +25,10 @@ export interface Environment {
  * Reads a folder as it is now. What git ignores there stays here: it was made for this machine.
  * @param directory undefined for an empty one
  * @param setup runs once on each machine, in a copy of the folder. Jobs get what it leaves there.
- * @param sendsIgnored a folder that git ignores altogether is sent whole, instead of being an error
  */
-export async function readEnvironment(
-  directory: string | undefined,
-  setup: string,
-  sendsIgnored = false,
-): Promise<Environment> {
+export async function readEnvironment(directory: string | undefined, setup: string): Promise<Environment> {
   const files: InputFile[] = [];
-  const tree = directory === undefined ? undefined : await listEnvironment(directory, sendsIgnored);
+  const tree = directory === undefined ? undefined : await listEnvironment(directory);
   // Without times, or each `touch` would repeat the set-up.
   for (const { path, sizeBytes, mode } of tree?.files ?? [])
     files.push({ path, sizeBytes, mode, sha256: await hashFile(join(directory ?? '', path), sizeBytes) });
@@ -49,12 +44,11 @@ export async function readEnvironment(
   };
 }
 
-function listEnvironment(directory: string, sendsIgnored: boolean): Promise<FileTree> {
+function listEnvironment(directory: string): Promise<FileTree> {
   const isTracked = gitFilter();
   // What lies beside a job log changes with each run, and no .gitignore of its user knows it.
   const isWanted = (path: string): boolean => !isSentFile(path) && isTracked(path);
   if (isRepository(directory) || isWanted(realpathSync.native(directory)))
     return listTree(directory, ['.'], { isWanted });
-  if (sendsIgnored) return listTree(directory, ['.']);
   throw new Error(`${directory} has nothing that git does not ignore; --basefile sends a folder as it is`);
 }

@@ -2,13 +2,13 @@ import { existsSync, fstatSync, statSync } from 'node:fs';
 import type { Stats } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { InputFile } from '../conversation.ts';
+import { wrongInput } from '../errors.ts';
 import { hashFile } from '../file-transfer.ts';
 import { listTree } from '../file-tree.ts';
 import { LoggedJobs } from '../jobs/job-log.ts';
 import type { LogLine, ResumeOptions } from '../jobs/job-log.ts';
 import type { Job } from '../jobs/job-queue.ts';
 import { resultPaths, tableFormat } from '../jobs/job-results.ts';
-import type { ResultStyle } from '../jobs/job-results.ts';
 import { returnedPaths } from '../return-patterns.ts';
 import type { Attempt, TakenAttempt } from './attempt.ts';
 import type { Environment } from './environment.ts';
@@ -30,13 +30,8 @@ export interface HistoryOptions extends ResumeOptions {
   readonly environment?: Environment | undefined;
   readonly here?: Here | undefined;
   readonly results?: string | undefined;
-  readonly resultStyle?: ResultStyle | undefined;
-  /** A job is done if the log has its command, whatever has become of its files and variables. */
-  readonly trustsLog?: boolean | undefined;
-  /** Like `trustsLog`, but jobs with one command are still told apart by their inputs. */
+  /** A job is done if the log has it, whatever has become of its files and variables. */
   readonly skipsChecks?: boolean | undefined;
-  /** Recorded beside the log. The default meaning alone makes no file there, which scripts would not expect. */
-  readonly label?: { readonly meaning: string; readonly isDefault: boolean } | undefined;
   readonly tell: (text: string) => void;
 }
 
@@ -82,7 +77,7 @@ export class JobHistory {
     const { jobLog, directory, basefiles, environment, results, tell } = options;
     this.#options = options;
     this.#file = new SentFile(jobLog, (log?.size ?? 0) > 0, tell);
-    this.#file.meaning = options.label?.meaning;
+    if (this.#file.meaning === '0.1') throw otherMeaning(jobLog);
     this.#variables = new SentVariables(this.#file, options.here?.variables);
     this.#inputs = new SentInputs(directory, {
       has: (path) => this.#outputs.has(path) || this.#file.written.has(path),
@@ -97,9 +92,8 @@ export class JobHistory {
     ]);
     this.#logBornAtMs = log?.birthtimeMs ?? 0;
     this.#logEndedAtMs = log?.size ? log.mtimeMs : undefined;
-    this.#missingOutput = missingOutputs(results, options.resultStyle);
-    const groupOf = (line: LogLine): string | undefined =>
-      options.trustsLog === true ? undefined : this.#file.groupOf(line);
+    this.#missingOutput = missingOutputs(results);
+    const groupOf = (line: LogLine): string | undefined => this.#file.groupOf(line);
     this.#logged = new LoggedJobs(readJobLog(jobLog, tell), options, groupOf, new TextTable());
   }
 
@@ -124,9 +118,6 @@ export class JobHistory {
   /** Jobs are about to run. */
   async begin(): Promise<void> {
     this.#file.clear();
-    const { jobLog, label } = this.#options;
-    // /dev/stdout can lead to a file, but nothing belongs beside it.
-    if (label?.isDefault === false && !/^\/dev\/(std|fd\/)/.test(jobLog)) this.#file.create();
     for (const path of await this.#redirected()) this.#file.addWritten(path);
   }
 
@@ -193,9 +184,9 @@ export class JobHistory {
   }
 
   #storedOutputs(job: Job): readonly string[] {
-    const { results, resultStyle } = this.#options;
+    const { results } = this.#options;
     if (results === undefined || tableFormat(results) !== undefined) return [];
-    const { stdout, stderr, seq } = (resultStyle?.paths ?? resultPaths)(results, job);
+    const { stdout, stderr, seq } = resultPaths(results, job);
     return [stdout, stderr, seq].map((path) => this.#inputs.nameOf(resolve(path)));
   }
 
@@ -214,7 +205,6 @@ export class JobHistory {
 
   async #judge(job: Job, line: LogLine): Promise<Finding> {
     if (this.#file.isRevoked(line)) return { kind: 'revoked' };
-    if (this.#options.trustsLog === true) return { kind: line.hasSucceeded ? 'done' : 'failed' };
     const sent = this.#file.sentWith(line);
     if (this.#options.skipsChecks === true)
       return { kind: line.hasSucceeded ? 'done' : 'failed', results: sent?.results };
@@ -297,7 +287,7 @@ export class JobHistory {
     return inputs.length > 0 && isNewer(await this.#inputs.stateOf(inputs)) ? inputs.join(' or ') : undefined;
   }
 
-  /** `named` are the base files that are no folders, into which a run of an earlier release may have put its results. */
+  /** `named` are the base files that are no folders, into which a run without records may have put its results. */
   #shared(): Promise<Readonly<Record<'all' | 'named', InputState | undefined>>> {
     const { basefiles } = this.#options;
     const isFile = (path: string): boolean => this.#statOf(path)?.isFile() === true;
@@ -338,6 +328,13 @@ export class JobHistory {
     for (const name of names) this.#outputs.add(name);
     return names;
   }
+}
+
+/** That meaning made other jobs of some command lines, and the log cannot show those that have not run yet. */
+function otherMeaning(jobLog: string): Error {
+  return wrongInput(
+    `--joblog: ${jobLog} was begun with --compatibility 0.1, which has been removed, and the same command line may now make other jobs. Finish the run with rserpool 0.8.0, or check the jobs with --dry-run and delete ${sentPathOf(jobLog)} to continue`,
+  );
 }
 
 export const isSkipped = ({ kind }: Finding): boolean =>

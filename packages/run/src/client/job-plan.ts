@@ -4,7 +4,6 @@ import { setImmediate as breathe } from 'node:timers/promises';
 import { wrongInput } from '../errors.ts';
 import type { Job } from '../jobs/job-queue.ts';
 import { resultPaths, tableFormat } from '../jobs/job-results.ts';
-import type { ResultStyle } from '../jobs/job-results.ts';
 import { checkedInput } from '../job-paths.ts';
 import { returnedPaths } from '../return-patterns.ts';
 import { isSkipped } from './job-history.ts';
@@ -25,12 +24,9 @@ export interface PlanOptions {
   readonly jobLog?: string | undefined;
   /** Jobs that the log knows as failed do not run again. */
   readonly skipsFailed?: boolean | undefined;
-  /** Says nothing of skipped jobs, or of settings that jobs do not get. */
-  readonly isTerse?: boolean | undefined;
   /** Follows the message that jobs run again because something has changed. */
   readonly changeAdvice?: string | undefined;
   readonly results?: string | undefined;
-  readonly resultStyle?: ResultStyle | undefined;
 }
 
 /** The jobs that are still to do. Everything throws RSerPoolError invalid-argument for a job that could not have a result. */
@@ -95,7 +91,7 @@ export class JobPlan implements AsyncIterable<Job> {
   async skips(job: Job): Promise<boolean> {
     const finding = await this.#history?.check(job);
     if (finding === undefined) return false;
-    if (this.#options.isTerse !== true || !isSkipped(finding)) this.#findings.add(finding);
+    this.#findings.add(finding);
     if (!isSkipped(finding)) return false;
     const { directory } = this.#options;
     // Jobs can share a folder, in which one that runs again may replace its own files.
@@ -124,10 +120,10 @@ export class JobPlan implements AsyncIterable<Job> {
   }
 
   checkResults(job: Job): void {
-    const { results, resultStyle } = this.#options;
+    const { results } = this.#options;
     if (results === undefined || tableFormat(results) !== undefined) return;
     try {
-      const { stdout, stderr, seq } = (resultStyle?.paths ?? resultPaths)(results, job);
+      const { stdout, stderr, seq } = resultPaths(results, job);
       // Beside a file, `a.err` can be the output of another job.
       const taken = (stdout.endsWith('/stdout') ? [stdout] : [stdout, stderr, seq]).find(
         (path) => !this.names.claim(path, job),

@@ -1,7 +1,6 @@
 import { jobLogLine } from '../jobs/job-log.ts';
 import type { JobRecord } from '../jobs/job-log.ts';
 import type { Job, Outcome } from '../jobs/job-queue.ts';
-import type { ResultStyle } from '../jobs/job-results.ts';
 import type { Attempt, TakenAttempt } from './attempt.ts';
 import { openJobLog } from './job-log-file.ts';
 import type { JobOutput } from './job-output.ts';
@@ -17,17 +16,12 @@ export interface ReporterOptions {
   /** Print the values of a job before each line of its output. */
   readonly tag: boolean;
   readonly jobLog?: string | undefined;
-  /** How the log has a command. Default: as it is. */
-  readonly loggedCommand?: ((command: string) => string) | undefined;
   /** Keep the output of jobs there instead of printing it. */
   readonly results?: string | undefined;
-  readonly resultStyle?: ResultStyle | undefined;
   /** Print events as lines of JSON, with the output of jobs in them unless it goes to `results`. */
   readonly json?: boolean | undefined;
   /** Print the command of a job before its output. */
   readonly verbose?: boolean | undefined;
-  /** That command is the one of the log, without the slot for `{%}`. */
-  readonly printsPlannedCommand?: boolean | undefined;
   /** Print the command of each attempt on standard error, when it begins. */
   readonly announces?: boolean | undefined;
   /** Print output while jobs run, unless it goes to `results` or into JSON. Bytes have neither tags nor an order. */
@@ -92,15 +86,10 @@ export class JobReporter {
     const log = jobLog === undefined ? undefined : openJobLog(jobLog);
     this.#log = log?.file;
     if (results !== undefined)
-      this.#results = new ResultFiles(
-        results,
-        log?.isContinued ?? false,
-        {
-          print: (data) => write('stdout', data),
-          tell: (text) => this.#later(() => this.#tell(text)),
-        },
-        options.resultStyle,
-      );
+      this.#results = new ResultFiles(results, log?.isContinued ?? false, {
+        print: (data) => write('stdout', data),
+        tell: (text) => this.#later(() => this.#tell(text)),
+      });
   }
 
   get counts(): Readonly<Record<'total' | 'succeeded' | 'failed' | 'repeated', number>> {
@@ -202,13 +191,13 @@ export class JobReporter {
   /** The log comes last: what it has is done. Everything else runs again, and so must leave no part of its result. */
   async #record(result: Result): Promise<void> {
     const { job, attempt } = result;
-    const { stdoutFile, json = false, loggedCommand } = this.#options;
+    const { stdoutFile, json = false } = this.#options;
     const record = recordOf(result);
     const undo = [stdoutFile === undefined ? undefined : markEnd(stdoutFile)];
     try {
       undo.push(await this.#results?.save(job, record, attempt));
       await (json ? this.#printEvent(result, record) : this.#printOutput(result));
-      this.#log?.append(jobLogLine({ ...record, command: loggedCommand?.(job.command) ?? job.command }));
+      this.#log?.append(jobLogLine(record));
     } catch (thrown) {
       for (const takeBack of undo) takeBack?.();
       throw thrown;
@@ -241,8 +230,7 @@ export class JobReporter {
   async #printCommand(job: Job, attempt: Outputs): Promise<void> {
     const { write, verbose = false } = this.#options;
     if (!verbose) return;
-    const { command } =
-      this.#options.printsPlannedCommand === true ? job : inSlot(job, this.#slots.get(attempt.stdout));
+    const { command } = inSlot(job, this.#slots.get(attempt.stdout));
     await write('stdout', Buffer.from(commandLine(command, this.#tagOf(job, attempt))));
   }
 

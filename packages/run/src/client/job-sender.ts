@@ -29,10 +29,6 @@ export interface AttemptOptions extends InputOptions {
   readonly here?: Here | undefined;
   /** An element has taken a job, and its output may follow. */
   readonly onAttempt?: ((job: Job, attempt: TakenAttempt) => void) | undefined;
-  /** Changes what an element is asked to do. */
-  readonly adaptRequest?: ((request: JobRequest) => JobRequest) | undefined;
-  /** Changes what an element has answered. */
-  readonly adaptAttempt?: ((attempt: Attempt) => Attempt) | undefined;
   /** Says what people may want to know meanwhile: a machine refuses the jobs, or is busy. */
   readonly tell: (text: string) => void;
 }
@@ -94,8 +90,7 @@ export class JobSender {
     if (ending.end === undefined) session.session.abort();
     const sentBytes = conversation.bytes.sent - before.sent;
     const receivedBytes = conversation.bytes.received - before.received;
-    const attempt = { files: [], ...ending, ...outputs, host, startedAtMs, sentBytes, receivedBytes };
-    return this.#options.adaptAttempt?.(attempt) ?? attempt;
+    return { files: [], ...ending, ...outputs, host, startedAtMs, sentBytes, receivedBytes };
   }
 
   /** Stands for an attempt that is still silent, when its job goes to another machine. */
@@ -114,8 +109,7 @@ export class JobSender {
     if (this.#options.workdir !== undefined && version < 2) return refused(session.lacks('--wd'));
     const planned = await this.#inputs.requestFor(job, slot, version, tell);
     planned.variables = { ...this.#options.variablesAt?.(session.host), ...planned.variables };
-    const adapted = this.#options.adaptRequest?.(planned) ?? planned;
-    const request = here?.adapt(adapted, session) ?? adapted;
+    const request = here?.adapt(planned, session) ?? planned;
     const feature = version < 3 ? this.#featureOfVersion3(job, request) : undefined;
     if (feature !== undefined) return refused(session.lacks(feature));
     const exchange = this.#announced(given, { request, slot, files: planned.files });

@@ -15,7 +15,7 @@ import { wrongInput } from '../errors.ts';
 import type { JobRecord } from '../jobs/job-log.ts';
 import type { Job } from '../jobs/job-queue.ts';
 import { resultPaths, tableFormat, tableHeader, tableLine } from '../jobs/job-results.ts';
-import type { ResultStyle, TableFormat } from '../jobs/job-results.ts';
+import type { TableFormat } from '../jobs/job-results.ts';
 import type { JobOutput } from './job-output.ts';
 import { isWhole, linesOf, RecordFile } from './line-file.ts';
 
@@ -33,7 +33,6 @@ export class ResultFiles {
   readonly #format: TableFormat | undefined;
   readonly #console: Console;
   readonly #isContinued: boolean;
-  readonly #style: ResultStyle | undefined;
   readonly #table: RecordFile | undefined;
   /** The first row of the table. */
   #header: string | undefined;
@@ -41,8 +40,7 @@ export class ResultFiles {
   #isSorted: boolean | undefined;
 
   /** @param isContinued the run adds to the results of an earlier one */
-  constructor(results: string, isContinued: boolean, console: Console, style?: ResultStyle) {
-    this.#style = style;
+  constructor(results: string, isContinued: boolean, console: Console) {
     this.#results = results;
     this.#format = tableFormat(results);
     this.#console = console;
@@ -58,7 +56,7 @@ export class ResultFiles {
   async save(job: Job, record: JobRecord, outputs: Outputs): Promise<(() => void) | undefined> {
     if (this.#format !== undefined) return this.#addRow(this.#format, job, record, outputs);
     this.#isSorted ??= !this.#continuesUnsorted(job);
-    const paths = this.#style?.paths(this.#results, job) ?? resultPaths(this.#results, job, this.#isSorted);
+    const paths = resultPaths(this.#results, job, this.#isSorted);
     mkdirSync(dirname(paths.stdout), { recursive: true });
     const part = join(dirname(paths.stdout), '.rserpool-part');
     try {
@@ -78,7 +76,7 @@ export class ResultFiles {
     this.#table?.close();
   }
 
-  /** A tree that version 0.1 has begun keeps the order of its columns. */
+  /** A stored tree whose folders follow the order of the columns, not their names, is continued in that order. */
   #continuesUnsorted({ names }: Job): boolean {
     const has = (folder: string, [name, ...others]: readonly string[]): boolean =>
       name === undefined ||
@@ -93,10 +91,9 @@ export class ResultFiles {
     record: JobRecord,
     { stdout, stderr }: Outputs,
   ): Promise<(() => void) | undefined> {
-    const cell = this.#style?.cell;
-    const header = this.#isHeaderChecked ? '' : this.#missingHeader(tableHeader(format, job, cell));
+    const header = this.#isHeaderChecked ? '' : this.#missingHeader(tableHeader(format, job));
     this.#isHeaderChecked = true;
-    const text = header + tableLine(format, job, record, [await stdout.text(), await stderr.text()], cell);
+    const text = header + tableLine(format, job, record, [await stdout.text(), await stderr.text()]);
     if (this.#table === undefined) await this.#console.print(Buffer.from(text));
     return this.#table?.append(text);
   }

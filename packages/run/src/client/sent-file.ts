@@ -1,7 +1,7 @@
 // The file beside a job log that says what was sent with its jobs. The log itself has no room for that: GNU parallel and
 // people's scripts read its nine columns. See docs/reference/formats/jobs.md.
 import { randomBytes } from 'node:crypto';
-import { closeSync, existsSync, openSync, readSync, rmSync, statSync, truncateSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readSync, rmSync, truncateSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
 import { messageOf } from '../errors.ts';
@@ -44,6 +44,8 @@ const entrySchema = z.union([
   z.object({ written: z.string() }),
 ]);
 const headerSchema = z.object({ version: z.literal(1), salt: z.string(), meaning: z.string().optional() });
+/** The header's `meaning` names the rules by which a command line became the jobs of the log. `0.2` made the same jobs as these. */
+const currentMeaning = '0.3';
 
 type Line = Pick<JobRecord, 'seq' | 'startedAtMs'>;
 const idOf = ({ seq, startedAtMs }: Line): string => `${seq} ${Math.round(startedAtMs)}`;
@@ -55,25 +57,12 @@ export function isSentFile(path: string): boolean {
   return log !== undefined && existsSync(join(dirname(path), log));
 }
 
-export const hasLines = (jobLog: string): boolean =>
-  (statSync(jobLog, { throwIfNoEntry: false })?.size ?? 0) > 0;
-
-/** The name of the rules by which a log was written. */
-export function recordedMeaning(jobLog: string): string | undefined {
-  try {
-    const [first] = hasLines(jobLog) ? linesOf(sentPathOf(jobLog)) : [];
-    return first && headerSchema.safeParse(jsonOf(first)).data?.meaning;
-  } catch {
-    return undefined; // SentFile tells of a file that cannot be read
-  }
-}
-
-/** Keeps only the places of its entries in memory. If it cannot be used, the run goes on as with a log of an earlier release. */
+/** Keeps only the places of its entries in memory. If it cannot be used, the run goes on as with a log of GNU parallel. */
 export class SentFile {
   readonly marks = new Map<string, Readonly<Record<string, string>>>();
   readonly written = new Set<string>();
   salt = randomBytes(12).toString('base64url');
-  /** For the header, unless the file has one. */
+  /** What the header of a continued log says. */
   meaning: string | undefined;
   readonly #path: string;
   readonly #tell: (text: string) => void;
@@ -154,11 +143,6 @@ export class SentFile {
     this.#isStale = false;
   }
 
-  /** Makes the file, if it is not there. */
-  create(): void {
-    if (this.#writing === undefined && !this.#isBroken) this.#orGiveUp(() => this.#open());
-  }
-
   close(): void {
     if (this.#reading !== undefined) closeSync(this.#reading);
     this.#writing?.close();
@@ -182,6 +166,7 @@ export class SentFile {
         const header = headerSchema.safeParse(jsonOf(line)).data;
         if (header === undefined) throw new Error('it has an unknown format');
         this.salt = header.salt;
+        this.meaning = header.meaning;
       }
       this.#offsets.push((end += line.length));
     }
@@ -201,7 +186,7 @@ export class SentFile {
   }
 
   #append(entry: z.infer<typeof entrySchema>): void {
-    this.create();
+    if (this.#writing === undefined && !this.#isBroken) this.#orGiveUp(() => this.#open());
     this.#hasAppended ||= this.#writing !== undefined;
     this.#writing?.append(`${JSON.stringify(entry)}\n`);
   }
@@ -212,7 +197,7 @@ export class SentFile {
     this.#writing = new RecordFile(this.#path, 0o600);
     truncateSync(this.#path, wholeBytes); // a crash can cut off the last line
     if (wholeBytes === 0)
-      this.#writing.append(`${JSON.stringify({ version: 1, salt: this.salt, meaning: this.meaning })}\n`);
+      this.#writing.append(`${JSON.stringify({ version: 1, salt: this.salt, meaning: currentMeaning })}\n`);
   }
 
   #orGiveUp(step: () => void): void {

@@ -43,8 +43,6 @@ export interface SlurmOptions {
   readonly fallback?: readonly string[] | undefined;
   /** No more machines are asked for than there are jobs. Without it, there are jobs for all. */
   readonly jobs?: (() => { readonly running: number; readonly waiting: number }) | undefined;
-  /** Asks for all `elements`, however few jobs there are, and for as many nodes as `options` name. */
-  readonly asksAsGiven?: boolean | undefined;
   /** What Slurm says about machines that are not there. */
   readonly onWaiting?: ((reason: string) => void) | undefined;
   /** The first `sbatch` has failed, and came after the start because there were no jobs yet. */
@@ -67,10 +65,7 @@ export interface SlurmOptions {
  */
 export function startInSlurm(options: SlurmOptions): () => void {
   if (process.platform === 'win32') throw wrongInput('--slurm works only on a login node of the cluster');
-  const allocations = new Allocations({
-    ...options,
-    ...(options.asksAsGiven === true ? { jobs: undefined } : { options: withOneNode(options) }),
-  });
+  const allocations = new Allocations({ ...options, options: withOneNode(options) });
   const { checkIntervalMs = 30_000 } = options;
   const checkAfter = (delayMs: number): NodeJS.Timeout =>
     setTimeout(() => {
@@ -151,7 +146,7 @@ class Allocations {
 
   /** Asks for the machines that are missing. */
   submit(): void {
-    const { command, options, variables, fallback, asksAsGiven = false } = this.#options;
+    const { command, options, variables, fallback } = this.#options;
     const count = this.#missing();
     const own = `--log-level warn --leave-limit ${leaveLimitMs / 1_000} --leave-when-idle 5m --jobs "\${SLURM_CPUS_ON_NODE:-1}"`;
     // Not with --output: Slurm fails a job whose node cannot write the file.
@@ -171,7 +166,7 @@ class Allocations {
     this.#tasks = { present: this.#tasks.present + count, pending: this.#tasks.pending + count };
     this.#mostWanted = Math.max(this.#mostWanted, this.#tasks.present);
     for (let left = count; left > 0; left -= maxArrayTasks) {
-      const defaults = `--parsable${asksAsGiven ? '' : ' --nodes=1'} --array=1-${Math.min(left, maxArrayTasks)} --job-name=${this.#name} --output=/dev/null --signal=B:TERM@${leaveBeforeEndSeconds}`;
+      const defaults = `--parsable --nodes=1 --array=1-${Math.min(left, maxArrayTasks)} --job-name=${this.#name} --output=/dev/null --signal=B:TERM@${leaveBeforeEndSeconds}`;
       // If a closing terminal ended sbatch, its job could exist without the run knowing the identifier.
       const printed = this.#run(
         'sh',

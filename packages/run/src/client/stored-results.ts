@@ -2,7 +2,6 @@ import { existsSync } from 'node:fs';
 import type { JobRecord } from '../jobs/job-log.ts';
 import type { Job } from '../jobs/job-queue.ts';
 import { resultPaths, tableFormat } from '../jobs/job-results.ts';
-import type { ResultStyle } from '../jobs/job-results.ts';
 import { linesOf } from './line-file.ts';
 import { TextTable } from './text-table.ts';
 
@@ -12,10 +11,7 @@ type Line = Pick<JobRecord, 'seq' | 'startedAtMs'>;
 const idOf = ({ seq, startedAtMs }: Line): string => `${seq} ${Math.round(startedAtMs / 1_000)}`;
 
 /** @returns what `--results` lacks of the job that a line of the log has, if anything */
-export function missingOutputs(
-  results: string | undefined,
-  style: ResultStyle | undefined,
-): (job: Job, line: Line) => string | undefined {
+export function missingOutputs(results: string | undefined): (job: Job, line: Line) => string | undefined {
   const format = results === undefined ? undefined : tableFormat(results);
   if (results === undefined || results === `-.${format ?? ''}`) return () => undefined;
   if (format !== undefined) {
@@ -23,8 +19,8 @@ export function missingOutputs(
     return (_, line) => ((rows ??= rowsOf(results)).has(idOf(line)) ? undefined : `a row of ${results}`);
   }
   return (job) => {
-    const { stdout } = (style?.paths ?? resultPaths)(results, job);
-    // A tree that release 0.1 has begun keeps the order of its columns.
+    const { stdout } = resultPaths(results, job);
+    // A stored tree may be unsorted.
     return existsSync(stdout) || existsSync(resultPaths(results, job, false).stdout) ? undefined : stdout;
   };
 }

@@ -36,8 +36,6 @@ export interface JobWorkshop {
   /** Only where users of version 1 can come. */
   readonly door?: OwnerDoor;
   readonly log: Log;
-  /** Changes what users of version 1 ask for, who cannot name the members of later ones. */
-  readonly adaptVersion1?: ((request: JobRequest) => JobRequest) | undefined;
   /** The number of taken slots may have changed. */
   readonly reportLoad: () => void;
 }
@@ -153,10 +151,9 @@ export class JobSession {
   }
 
   async #takeJob(job: JobMessage): Promise<boolean> {
-    const { access, slots, adaptVersion1 } = this.#workshop;
+    const { access, slots } = this.#workshop;
     this.#isWorking = true;
-    const asked = parseText(jobRequestSchema, job.text);
-    const request = job.version === 1 ? (adaptVersion1?.(asked) ?? asked) : asked;
+    const request = parseText(jobRequestSchema, job.text);
     const admission = await access.admit(job, this.#challenge, this.#isOwner);
     if ('refusal' in admission) return this.#refuse(admission.refusal);
     if (!slots.holds(this.#claim)) return this.#reject();

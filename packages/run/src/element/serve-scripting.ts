@@ -1,6 +1,5 @@
 import { ErrorCode, PoolElement, RSerPoolError, silent } from '@rserpool/pool';
 import type { Policy, PoolElementOptions } from '@rserpool/pool';
-import { runRulesOf } from '../compatibility/run-rules.ts';
 import { maxKeepMs, timingThatKeeps } from '../conversation.ts';
 import { wrongInput } from '../errors.ts';
 import type { FairSlots } from '../jobs/fair-slots.ts';
@@ -72,8 +71,7 @@ export async function serveScripting({
   const workshop: Promise<JobWorkshop> = registered.then((element) => {
     element.signal.addEventListener('abort', () => basics.runner.processes.shutdown.leave());
     const reportLoad = loadReporter(element, policy, basics.slots);
-    const { adaptVersion1 } = runRulesOf({ ...options, environment: false });
-    return { ...basics, reportLoad, adaptVersion1, door: new OwnerDoor(element, pool) };
+    return { ...basics, reportLoad, door: new OwnerDoor(element, pool) };
   });
   await workshop;
   return registered;

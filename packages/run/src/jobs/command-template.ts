@@ -78,8 +78,6 @@ interface Style extends FillOptions {
   readonly quote?: ((value: string) => string) | undefined;
   /** Between values. Default: a space. */
   readonly separator?: string;
-  /** Default {@link valuesOf}. */
-  readonly valuesOf?: typeof valuesOf;
 }
 
 /** Replaces GNU parallel's placeholders. */
@@ -88,7 +86,7 @@ export function fill(template: string, job: JobValues, style: Style = {}): strin
   const fillWith = (text: string, all: readonly string[]): string => {
     let [filled, end] = ['', 0];
     for (const found of placeholdersIn(text, style)) {
-      const values = (style.valuesOf ?? valuesOf)(found, job, all);
+      const values = valuesOf(found, job, all);
       if (values === undefined) continue;
       const quoted = quote === undefined || found.key === '%' ? values : values.map(quote);
       filled += text.slice(end, found.index) + quoted.join(separator);
@@ -147,6 +145,6 @@ export function shellQuoted(value: string): string {
   return /^[\w+./-]+$/.test(value) ? value : `'${value.replaceAll("'", `'"'"'`)}'`.replace(/^''|''$/g, '');
 }
 
-/** As release 0.1 quoted, and as its job logs have it. */
-export const formerlyQuoted = (value: string): string =>
+/** The quoting of stored job logs that keep the empty `''` around a value which begins or ends with a quote. */
+export const fullyQuoted = (value: string): string =>
   value.includes("'") ? `'${value.replaceAll("'", `'"'"'`)}'` : shellQuoted(value);

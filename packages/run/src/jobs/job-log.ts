@@ -45,13 +45,12 @@ export interface LogLine extends Pick<JobRecord, 'seq' | 'startedAtMs'> {
 }
 
 /** @returns undefined for the header */
-export function loggedJob(line: string): (LogLine & Pick<JobRecord, 'sentBytes' | 'command'>) | undefined {
-  const [seq = '', , start, , sent, , exitCode, signal, ...rest] = line.replace(/\r?\n?$/, '').split('\t');
+export function loggedJob(line: string): (LogLine & Pick<JobRecord, 'command'>) | undefined {
+  const [seq = '', , start, , , , exitCode, signal, ...rest] = line.replace(/\r?\n?$/, '').split('\t');
   if (!/^\d+$/.test(seq)) return undefined;
   return {
     seq: Number(seq),
     startedAtMs: Math.round(Number(start) * 1_000),
-    sentBytes: Number(sent),
     command: rest.join('\t'),
     hasSucceeded: exitCode === '0' && signal === '0',
   };
@@ -66,7 +65,7 @@ export function isMangled(line: string): boolean {
 interface Logged {
   readonly command: string;
   readonly seq?: number;
-  readonly formerCommand?: string | undefined;
+  readonly fullyQuotedCommand?: string | undefined;
 }
 
 export interface ResumeOptions {
@@ -114,16 +113,16 @@ export class LoggedJobs {
   }
 
   /** Gives each line to one job. The newest comes first, because its results have replaced those of the others. */
-  take({ seq, command, formerCommand = command }: Logged, group?: string): LogLine | undefined {
+  take({ seq, command, fullyQuotedCommand = command }: Logged, group?: string): LogLine | undefined {
     if (this.#seqs.length === 1) return undefined;
     const take = (text: string, wantedSeq?: number): LogLine | undefined =>
       this.#take(this.#keyOf(oneLine(text), seq, group), wantedSeq);
-    // Version 0.1 wrote a space for a line break, which could be another job.
-    const former = formerCommand.replaceAll('\n', ' ');
+    // Stored logs may have a space for a line break. That could be another job, so the number must fit too.
+    const spaced = fullyQuotedCommand.replaceAll('\n', ' ');
     return (
       take(command) ??
-      (formerCommand === command ? undefined : take(formerCommand)) ??
-      (former === formerCommand ? undefined : take(former, seq))
+      (fullyQuotedCommand === command ? undefined : take(fullyQuotedCommand)) ??
+      (spaced === fullyQuotedCommand ? undefined : take(spaced, seq))
     );
   }
 

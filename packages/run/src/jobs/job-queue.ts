@@ -7,8 +7,8 @@ export interface Job extends JobValues {
   readonly command: string;
   /** The command with a number for `{%}`, if it has that. */
   readonly commandAt?: ((slot: number) => string) | undefined;
-  /** How version 0.1 wrote the command into job logs, if that can differ. */
-  readonly formerCommand?: string | undefined;
+  /** The command as stored logs may have it, where that differs: see `fullyQuoted`. */
+  readonly fullyQuotedCommand?: string | undefined;
   /** For its environment. */
   readonly variables?: Readonly<Record<string, string>> | undefined;
   /** What to print before each line of its output, instead of its values. */
@@ -65,8 +65,6 @@ export interface HaltRule {
   readonly isNow: boolean;
   /** Counts other jobs than those that have failed. */
   readonly counts?: 'success' | 'done';
-  /** A percentage needs this many jobs, and then does not wait until the number of all jobs is known. */
-  readonly least?: number;
 }
 
 /** @param text as in GNU parallel: `soon,fail=10%` or `now,fail=1`; 1 and 2 are short for one failure */
@@ -157,11 +155,11 @@ export class JobQueue {
   /** Too many jobs have failed, and no further one begins. */
   get isHalted(): boolean {
     if (this.#options.halt === undefined) return false;
-    const { failures: most, isPercent, counts = 'fail', least } = this.#options.halt;
+    const { failures: most, isPercent, counts = 'fail' } = this.#options.halt;
     const { failed, succeeded, total } = this.#counts;
     const count = { fail: failed, success: succeeded, done: failed + succeeded }[counts];
-    const all = this.isOpen ? (this.expected ?? (least === undefined ? Infinity : total)) : total;
-    return isPercent ? count >= (least ?? 1) && 100 * count >= most * all : count >= most;
+    const all = this.isOpen ? (this.expected ?? Infinity) : total;
+    return isPercent ? count >= 1 && 100 * count >= most * all : count >= most;
   }
 
   get isDone(): boolean {

@@ -9,29 +9,17 @@ export interface ResultPaths {
   readonly seq: string;
 }
 
-/** Another way to store results than GNU parallel's. */
-export interface ResultStyle {
-  readonly paths: (results: string, job: JobValues) => ResultPaths;
-  /** A cell of CSV or TSV, with its quotes. */
-  readonly cell: (text: string) => string;
-}
-
 /** Longest name of a file, on all usual file systems. */
 const fileNameBytes = 255;
 
 /**
  * Where GNU parallel puts the output of a job.
  * @param results `DIR` for a tree of folders that the values name, or a path with placeholders
- * @param isSorted by the names of the columns. Version 0.1 kept their order.
+ * @param isSorted by the names of the columns. An unsorted tree has them in the order of the command line.
  * @throws Error if there is no such place
  */
-export function resultPaths(
-  results: string,
-  job: JobValues,
-  isSorted = true,
-  fillIn: (template: string, job: JobValues) => string = fill,
-): ResultPaths {
-  const filled = fillIn(results, job);
+export function resultPaths(results: string, job: JobValues, isSorted = true): ResultPaths {
+  const filled = fill(results, job);
   if (filled !== results && !filled.endsWith('/'))
     return { stdout: filled, stderr: `${filled}.err`, seq: `${filled}.seq` };
   const columns = job.values.map((value, index) => [job.names[index] ?? String(index + 1), value] as const);
@@ -64,10 +52,10 @@ export function checkResults(results: string, job: JobValues): void {
   if (tableFormat(results) === undefined) resultPaths(results, job);
 }
 
-export function tableHeader(format: TableFormat, { values, names }: JobValues, cell = safeCell): string {
+export function tableHeader(format: TableFormat, { values, names }: JobValues): string {
   if (format === 'json') return '';
   const columns = values.map((_, index) => names[index] ?? `V${index + 1}`);
-  return row(format, [...Object.keys(columnsOf()), ...columns, 'Stdout', 'Stderr'], cell);
+  return row(format, [...Object.keys(columnsOf()), ...columns, 'Stdout', 'Stderr']);
 }
 
 export function tableLine(
@@ -75,22 +63,21 @@ export function tableLine(
   { values }: JobValues,
   record: JobRecord,
   [stdout, stderr]: readonly [string, string],
-  cell = safeCell,
 ): string {
   const columns = columnsOf(record);
   if (format === 'json')
     return `${JSON.stringify({ ...columns, V: values, Stdout: stdout, Stderr: stderr })}\n`;
-  return row(format, [...Object.values(columns), ...values, stdout, stderr], cell);
+  return row(format, [...Object.values(columns), ...values, stdout, stderr]);
 }
 
 /** A spreadsheet would run it. A number with a sign is harmless. */
-export const isFormula = (cell: string): boolean => /^\s*[=+@-]/.test(cell) && Number.isNaN(Number(cell));
+const isFormula = (cell: string): boolean => /^\s*[=+@-]/.test(cell) && Number.isNaN(Number(cell));
 
 function safeCell(text: string): string {
   const cell = isFormula(text) ? `'${text}` : text;
   return /[\s",;]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell;
 }
 
-function row(format: 'csv' | 'tsv', cells: readonly (string | number)[], cell: ResultStyle['cell']): string {
-  return `${cells.map((each) => cell(String(each))).join(format === 'csv' ? ',' : '\t')}\n`;
+function row(format: 'csv' | 'tsv', cells: readonly (string | number)[]): string {
+  return `${cells.map((each) => safeCell(String(each))).join(format === 'csv' ? ',' : '\t')}\n`;
 }

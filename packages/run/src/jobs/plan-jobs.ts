@@ -1,7 +1,7 @@
 import { checkedInput, checkedPath, isBesideAny } from '../job-paths.ts';
 import { hasWildcard, withoutWildcards } from '../return-patterns.ts';
 import type { ReturnPattern } from '../return-patterns.ts';
-import { fill, fillCommand, formerlyQuoted, placeholdersIn } from './command-template.ts';
+import { fill, fillCommand, fullyQuoted, placeholdersIn } from './command-template.ts';
 import type { FillOptions, JobValues } from './command-template.ts';
 import type { Job } from './job-queue.ts';
 
@@ -44,8 +44,8 @@ export function planJob(template: JobTemplate, row: JobValues): Job {
     commandAt: template.command.includes('{%}')
       ? (slot) => fillCommand(template.command, { ...row, slot }, template)
       : undefined,
-    formerCommand: command.includes(`"'`)
-      ? fillCommand(template.command, row, template, formerlyQuoted)
+    fullyQuotedCommand: command.includes(`"'`)
+      ? fillCommand(template.command, row, template, fullyQuoted)
       : undefined,
     inputs,
     returns,

@@ -32,7 +32,7 @@ export interface MachineOptions {
   readonly tmpdir?: string | undefined;
   /** With `command`, the machines join the registrars' pool. */
   readonly slurm?:
-    | (Pick<SlurmOptions, 'elements' | 'options' | 'checkIntervalMs' | 'asksAsGiven'> &
+    | (Pick<SlurmOptions, 'elements' | 'options' | 'checkIntervalMs'> &
         (SlurmWorkers | Pick<SlurmOptions, 'command'>))
     | undefined;
 }

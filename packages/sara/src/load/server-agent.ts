@@ -43,15 +43,14 @@ export interface Remaining {
 export async function untilDrained(
   server: string,
   dispatchers: readonly Address[],
-  { limitMs, drainsRegistrations }: { readonly limitMs: number; readonly drainsRegistrations: boolean },
+  limitMs: number,
   onChange: (remaining: Remaining) => void,
 ): Promise<Remaining> {
   const endMs = performance.now() + limitMs;
   let known: Remaining | undefined;
   while (performance.now() < endMs && (known?.calls !== 0 || (known.registrations ?? 0) > 0)) {
     await sleep(askIntervalMs); // first, since a dispatcher may have chosen this server a moment ago
-    const all = remainingAt(server, await Promise.all(dispatchers.map(readStatus)));
-    const remaining = drainsRegistrations ? all : { ...all, registrations: undefined };
+    const remaining = remainingAt(server, await Promise.all(dispatchers.map(readStatus)));
     if (!isDeepStrictEqual(remaining, known)) onChange(remaining);
     known = remaining;
   }

@@ -40,13 +40,6 @@ export interface DispatcherOptions extends AdmissionOptions {
   readonly mediaBypass?: boolean;
   /** Default 'nearby'. */
   readonly mediaLatching?: Latching;
-  /**
-   * Answers a request that a connection cannot deliver, ends the calls that ring on a lost one, and promises that by `;ob` in Path
-   * (RFC 5626). Otherwise senders repeat their requests until their own timers expire. Default true.
-   */
-  readonly reportsLostFlows?: boolean;
-  /** A caller behind NAT that has not registered accepts connections at its source address, with the port of its Via. Default false. */
-  readonly reconnectsBehindNat?: boolean;
   /** How many SIP requests outside of dialogs, or connections of RTSP or TCP, each source may send a second. Default: no limit. */
   readonly sourceLimitPerSecond?: number;
   /** The name of a SIP header in which servers get the IP address of the client. Default: only Via has it. */

@@ -156,7 +156,7 @@ export class Dispatcher extends SipProtocol {
       ...received,
       headers: withSource(received.headers, source),
     });
-    const from = senderAddress(this.calls, request, this.options.reconnectsBehindNat);
+    const from = senderAddress(this.calls, request);
     if (from?.host !== source.host || from.transport !== source.transport) {
       this.refusals.drop('bad-via', source, request); // its answers would not find back
       return;
@@ -342,9 +342,7 @@ export class Dispatcher extends SipProtocol {
     transactions.accept(request, isCall ? onCallerLost : undefined);
     if (isCall && from?.connection !== undefined && !this.host.isConnected(from)) onCallerLost();
     transactions.request(message, wayTo(to, request.uri), side, (failure) =>
-      this.options.reportsLostFlows === false
-        ? transactions.forget(request) // its next copy may find a new connection
-        : this.#failures.onRequestFailed(call, { ...request, ...message }, side, failure),
+      this.#failures.onRequestFailed(call, { ...request, ...message }, side, failure),
     );
   }
 

@@ -60,9 +60,9 @@ export class Failures {
 
   /** The connection of a client that calls has ended. It may listen for a new one, or open one and register. */
   onCallerLost(lost: Call): void {
-    const { host, options } = this.#protocol;
+    const { host } = this.#protocol;
     const call = this.#now(lost);
-    if (call?.state !== 'open' || options.reportsLostFlows === false) return;
+    if (call?.state !== 'open') return;
     host.flowTo(clientOf(call), 'client');
     host.setTimer(reconnectMs, () => {
       const later = this.#now(call);
@@ -73,7 +73,6 @@ export class Failures {
 
   /** Looks after a ringing call whose connection no transaction knows: another dispatcher's, or one that has replaced the first. */
   check(call: Call): void {
-    if (this.#protocol.options.reportsLostFlows === false) return;
     if (call.state !== 'open' || call.client.transport === undefined) return;
     if (this.#protocol.host.isConnected(clientOf(call))) return;
     if (callerOf(call) === 'client') this.onCallerLost(call);

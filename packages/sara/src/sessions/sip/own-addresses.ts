@@ -87,7 +87,7 @@ export class OwnAddresses {
     const { host, port, transport = 'udp', listeningPort, connection } = client;
     const user = [transport, host.replaceAll(':', '_'), port, listeningPort ?? port].join('-');
     // Only the first hop may promise to use the phone's flow (RFC 5626 section 5.1).
-    const outbound = isFlow === true && this.#options.reportsLostFlows !== false ? ';ob' : '';
+    const outbound = isFlow === true ? ';ob' : '';
     const flow = connection === undefined ? '' : `;flow${connection && `=${connection}`}`;
     const listens = flow !== '' && listeningPort !== undefined ? ';listens' : '';
     return ['Path', `<sip:${user}@${this.#place('server', server)};lr${outbound}${flow}${listens}>`];

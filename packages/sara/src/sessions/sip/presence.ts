@@ -40,10 +40,10 @@ export function probeDialog(protocol: SipProtocol, call: Call): void {
 }
 
 /** Whether it is an answered call of a phone. The connection of a proxy or trunk says nothing about its calls. */
-function isPhoneCall({ host, options }: SipProtocol, call: Call): boolean {
+function isPhoneCall({ host }: SipProtocol, call: Call): boolean {
   const { client, isFlow, state } = call;
   const isPhone = isFlow === true && !host.isTrunk(client.host);
-  return isPhone && isLiveCall(call) && state === 'established' && options.reportsLostFlows !== false;
+  return isPhone && isLiveCall(call) && state === 'established';
 }
 
 function isPhoneMissing(protocol: SipProtocol, call: Call): boolean {

@@ -78,7 +78,6 @@ export abstract class SipProtocol extends Protocol {
   }
 
   override ringingOnConnections(): readonly Call[] {
-    if (this.options.reportsLostFlows === false) return [];
     return this.calls
       .live()
       .filter(({ state, client }) => state === 'open' && client.transport !== undefined);

@@ -11,11 +11,7 @@ import type { SipMessage } from './sip-message.ts';
 import { sentBy, topVia, viaAddress } from './via.ts';
 
 /** Where the responses and further requests for the sender of a request go. */
-export function senderAddress(
-  calls: CallTable,
-  request: SipMessage,
-  reconnectsBehindNat = false,
-): SipAddress | undefined {
+export function senderAddress(calls: CallTable, request: SipMessage): SipAddress | undefined {
   const from = viaAddress(request);
   if (from?.transport === undefined) return from;
   const contact = headerOf(request, 'Contact');
@@ -29,7 +25,7 @@ export function senderAddress(
   if (named?.transport !== from.transport) return from;
   const { port, transport } = named;
   const isPublished = uri?.host === from.host && uriAddress({ ...uri, transport }).port === port;
-  return (isPublished || reconnectsBehindNat) && registeredContact(calls, request, from) === undefined
+  return isPublished && registeredContact(calls, request, from) === undefined
     ? { ...from, listeningPort: port }
     : from;
 }
