@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '@rserpool/testkit';
 import { until } from '@rserpool/testkit/until';
-import { serve } from 'rserpool';
+import { serve } from 'rserpool/rpc';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { ExitCode } from '../src/exit-code.ts';
 import { endAll, startRegistrar } from '@rserpool/testkit/cli-process';
@@ -13,11 +13,16 @@ test('call prints results as lines of JSON, and errors as text', async () => {
   const registrar = await startRegistrar();
   const numbers = {
     add: ({ one, two }: { one: number; two: number }) => ({ sum: one + two }),
+    list: () => [1, 2],
+    forget: () => undefined,
     async *count({ upTo }: { upTo: number }) {
       for (let number = 1; number <= upTo; number++) yield await Promise.resolve(number);
     },
   };
-  const server = await serve('Numbers', numbers, { registrars: [registrar.asap] });
+  const server = await serve('Numbers', numbers, {
+    methods: ['add', 'count', 'list', 'forget'],
+    registrars: [registrar.asap],
+  });
   onTestFinished(() => server.abort());
   const call = (...args: string[]) => runHere(['call', 'Numbers', ...args, '--registrar', registrar.asap]);
   expect(await call('add', '{"one":1,"two":2}')).toEqual({
@@ -26,6 +31,8 @@ test('call prints results as lines of JSON, and errors as text', async () => {
     stderr: '',
   });
   expect(await call('count', '{"upTo":3}')).toMatchObject({ code: ExitCode.ok, stdout: '1\n2\n3' });
+  expect(await call('list')).toEqual({ code: ExitCode.ok, stdout: '[1,2]', stderr: '' });
+  expect(await call('forget')).toEqual({ code: ExitCode.ok, stdout: '', stderr: '' });
   expect(await call('substract', '{}')).toMatchObject({
     code: ExitCode.failure,
     stderr: expect.stringContaining("there is no method 'substract'") as unknown,
@@ -33,12 +40,28 @@ test('call prints results as lines of JSON, and errors as text', async () => {
   expect(await call('add', '{one:1}')).toMatchObject({ code: ExitCode.usage });
 });
 
+test('each call to a class has a new session', async () => {
+  const registrar = await startRegistrar();
+  class Order {
+    apples = 0;
+    add(apples: number): number {
+      return (this.apples += apples);
+    }
+  }
+  const options = { methods: ['add'], key: 'ab'.repeat(32), registrars: [registrar.asap] } as const;
+  const server = await serve('Orders', Order, options);
+  onTestFinished(() => server.abort());
+  const add = () => runHere(['call', 'Orders', 'add', '2', '--registrar', registrar.asap]);
+  const printsTwo = { code: ExitCode.ok, stdout: '2', stderr: '' };
+  expect([await add(), await add()]).toEqual([printsTwo, printsTwo]);
+});
+
 test('a timeout says what the call was waiting for, and exits with 1', async () => {
   const registrar = await startRegistrar();
   const server = await serve(
     'Slow',
     { hang: () => new Promise(() => undefined) },
-    { registrars: [registrar.asap] },
+    { methods: ['hang'], registrars: [registrar.asap] },
   );
   onTestFinished(() => server.abort());
   const [unused] = await freePorts(1);
@@ -73,7 +96,7 @@ test('a stream may outlast the timeout once its first item has arrived', async (
       yield 2;
     },
   };
-  const server = await serve('Clock', clock, { registrars: [registrar.asap] });
+  const server = await serve('Clock', clock, { methods: ['tick'], registrars: [registrar.asap] });
   onTestFinished(() => server.abort());
   const call = (method: string, timeout: string) =>
     runHere(['call', 'Clock', method, '--timeout', timeout, '--registrar', registrar.asap]);

@@ -2,7 +2,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { PoolElement, Registrar, serve } from 'rserpool';
+import { PoolElement, Registrar } from 'rserpool';
+import { serve } from 'rserpool/rpc';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ExitCode } from '../src/exit-code.ts';
 import { dispatcherMetrics } from '../src/sara/dispatcher-http.ts';
@@ -187,7 +188,7 @@ describe('a registrar, two elements and their users', () => {
     const server = await serve(
       'Measured',
       { hello: () => 'hello' },
-      { registrars: [own.asapAddress], probes: any },
+      { methods: ['hello'], registrars: [own.asapAddress], probes: any },
     );
     const ofMessages = await PoolElement.register({
       pool: 'Plain',

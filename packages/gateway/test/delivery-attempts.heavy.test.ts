@@ -1,6 +1,6 @@
 // A gateway's `maxDeliveryAttempts`, for browsers and for plain JSON.
 import { until } from '@rserpool/testkit/until';
-import type { Call } from 'rserpool';
+import type { Call } from 'rserpool/rpc';
 import { connect } from 'rserpool/rpc/browser';
 import { expect, test } from 'vitest';
 import { shopOf } from './front-door.ts';

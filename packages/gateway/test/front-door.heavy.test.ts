@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { until } from '@rserpool/testkit/until';
-import { type Call, CallError, connect, silent } from 'rserpool';
 import { requestType } from 'rserpool/internal';
+import { type Call, CallError, connect, silent } from 'rserpool/rpc';
 import { request } from 'undici';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { watchedToken } from '../src/index.ts';
@@ -210,7 +210,7 @@ test('a public caller does not learn what the gateway cannot reach', async () =>
 test("a page's request that is malformed, or names another's key, reaches no handler", async () => {
   const handler = vi.fn();
   const url = `${await (await shopOf({ handler })).startGateway()}/calls/shop/handler`;
-  const good = { id: '1', tries: 0, input: '1' };
+  const good = { id: '1', run: 'a', tries: 0, input: '1' };
   const position = (more: object) => JSON.stringify({ attempts: 0, items: 0, hasCheckpoint: false, ...more });
   for (const body of [
     undefined,
@@ -223,27 +223,12 @@ test("a page's request that is malformed, or names another's key, reaches no han
   ])
     expect((await post(url, { 'content-type': requestType }, body)).status).toBe(400);
   expect(handler).not.toHaveBeenCalled();
+  const body = JSON.stringify({ ...good, position: position({}) });
+  await (await request(url, { method: 'POST', headers: { 'content-type': requestType }, body })).body.text();
+  expect(handler).toHaveBeenCalledOnce();
 });
 
-test("compatibility '0.2' gives `save` and the text of errors only to trusted callers", async () => {
-  const { client, startGateway } = await shopOf(
-    class {
-      fail(): never {
-        throw new Error('secret');
-      }
-    },
-  );
-  const calling = { ...client, timeoutMs: 60_000, compatibility: '0.2' } as const;
-  const answersOf = async (publicPools: string[]) => {
-    const url = `${await startGateway({ calling, publicPools })}/pools/shop`;
-    const failure = JSON.stringify((await post(`${url}/fail`)).json);
-    return { save: (await post(`${url}/save`)).status, hasText: failure.includes('secret') };
-  };
-  expect(await answersOf([])).toEqual({ save: 200, hasText: true });
-  expect(await answersOf(['shop'])).toEqual({ save: 404, hasText: false });
-});
-
-test('an unfinished call hands out the token that continues it, and a page of 0.3 runs no step', async () => {
+test('an unfinished call hands out the token that continues it', async () => {
   const [charge, ship] = [vi.fn(), vi.fn().mockRejectedValueOnce(new Error('secret'))];
   const { startGateway } = await shopOf(
     class {
@@ -251,20 +236,9 @@ test('an unfinished call hands out the token that continues it, and a page of 0.
         await step('charge', charge);
         await step('ship', ship);
       }
-      view(): number {
-        return 0;
-      }
     },
   );
   const url = `${await startGateway()}/calls/shop`;
-  const { session: token } = (await post(`${url}/view`)).json;
-  const body = JSON.stringify({ id: '1', tries: 0, input: '1', token });
-  const page = await request(`${url}/buy`, {
-    method: 'POST',
-    headers: { 'content-type': requestType },
-    body,
-  });
-  expect(await page.body.text()).toContain("needs 'rserpool/browser' 0.4");
   const { status, json } = await post(`${url}/buy`);
   const { session, message } = (json as unknown as { error: Record<string, string> }).error;
   expect([status, message?.includes('secret')]).toEqual([503, false]);

@@ -1,7 +1,8 @@
 import { until } from '@rserpool/testkit/until';
-import { type Call, CallError, serve } from 'rserpool';
+import { type Call, CallError, serve } from 'rserpool/rpc';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { FollowedPool, startHttpApi } from '../src/index.ts';
+import { servingOf } from './front-door.ts';
 import { host, poolOf, portOf } from './pools.ts';
 
 class Cart {
@@ -19,12 +20,7 @@ class Cart {
 async function gatewayTo(...services: object[]) {
   const { client, options, registrar } = await poolOf([]);
   for (const service of services) {
-    const server = await serve('shop', service, {
-      ...client,
-      transport: 'tcp',
-      signals: false,
-      deregistrationTimeoutMs: 1,
-    });
+    const server = await serve('shop', service, { ...client, ...servingOf(service) });
     onTestFinished(() => server.abort());
   }
   const pool = new FollowedPool('shop', client);
@@ -81,6 +77,13 @@ test('calls to an object are balanced, and have no token', async () => {
   for (let count = 0; count < 40; count++) answers.push(await post('who'));
   expect(new Set(answers.flatMap(({ lines }) => lines))).toEqual(new Set('ab'));
   expect(answers[0]?.session).toEqual({ 'rserpool-session': '' });
+});
+
+test('a caller who asks for a stream gets a single result as its only item', async () => {
+  const { post } = await gatewayTo({ one: () => [1, 2], none: () => undefined });
+  const accept = { accept: 'application/x-ndjson' };
+  expect((await post('one', '', accept)).lines).toEqual([{ item: [1, 2] }, { end: true }]);
+  expect((await post('none', '', accept)).lines).toEqual([{ end: true }]);
 });
 
 test('results beyond JSON, idempotency keys and traces arrive', async () => {

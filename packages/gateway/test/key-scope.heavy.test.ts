@@ -1,6 +1,6 @@
 import { until } from '@rserpool/testkit/until';
-import type { Call } from 'rserpool';
-import { connect } from 'rserpool/browser';
+import type { Call } from 'rserpool/rpc';
+import { connect } from 'rserpool/rpc/browser';
 import { expect, test } from 'vitest';
 import { shopOf } from './front-door.ts';
 
@@ -38,7 +38,10 @@ test.each([
 ] as const)(
   'a %s client, a service with %o and the caller headers %j: %i keys for a changing cookie',
   async (client, serving, callerHeaders, keyCount, expected) => {
-    const { startGateway } = await shopOf(client === 'session' ? Payments : new Payments(), serving);
+    const { startGateway } = await shopOf(client === 'session' ? Payments : new Payments(), {
+      methods: ['pay'],
+      ...serving,
+    });
     const warnings: unknown[] = [];
     const api = await startGateway({
       forwardHeaders: ['cookie'],

@@ -4,8 +4,8 @@ import { setMaxListeners } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { CliProcess, endAll } from '@rserpool/testkit/cli-process';
 import { Subprocess } from '@rserpool/transport/subprocess';
-import { connect } from 'rserpool';
 import { requestType } from 'rserpool/internal';
+import { connect } from 'rserpool/rpc';
 import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
 import { host, startRegistrar } from './pools.ts';
 import { times } from './small-heap.ts';
@@ -61,7 +61,7 @@ describe.each([
       const text = JSON.stringify({ callers, text: 'x'.repeat(9e5) });
       // The browser client would retry a rejection.
       const post = async (): Promise<string> => {
-        const body = JSON.stringify({ id: randomUUID(), tries: 0, input: text });
+        const body = JSON.stringify({ id: randomUUID(), run: randomUUID(), tries: 0, input: text });
         const headers = { 'content-type': requestType };
         const frames = await (
           await fetch(`http://${host}:${port}/gather`, { method: 'POST', headers, body })

@@ -1,21 +1,27 @@
-// `rserpool/browser` through real gateways. The client of the library is the oracle.
+// `rserpool/rpc/browser` through real gateways. The client of the library is the oracle.
 // Longer than most files, because all its tests need the same pool, gateways and lossy `fetch`.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { builtRelease } from '@rserpool/testkit/releases';
+import { builtRelease, lastRelease } from '@rserpool/testkit/releases';
 import { until } from '@rserpool/testkit/until';
 import fc from 'fast-check';
-import { type Call, CallError, connect as connectLibrary, serve } from 'rserpool';
-import { type ConnectOptions, CallError as PageError, connect, type Methods } from 'rserpool/browser';
+import { type Call, CallError, connect as connectLibrary, serve, type Step } from 'rserpool/rpc';
+import {
+  CallError as PageError,
+  connect,
+  type Methods,
+  type PageOptions,
+  unfinished,
+} from 'rserpool/rpc/browser';
 import { expect, expectTypeOf, onTestFinished, test, vi } from 'vitest';
-import { shopOf } from './front-door.ts';
+import { servingOf, shopOf } from './front-door.ts';
 
-const { library: oldLibrary } = await builtRelease('1cb8fd47');
+const released = await builtRelease(lastRelease);
 
 /** The keys of all charges, as a payment service would keep them. */
 const ledger = new Set<string>();
 const bank = { charge: (_: unknown, { key }: Call): void => void ledger.add(key) };
-let payments: { charge(input: unknown, options: { parent: Call }): Promise<void> };
+let payments: { charge(input: unknown, options: { parent: Step }): Promise<void> };
 
 class Cart {
   count = 0;
@@ -55,24 +61,24 @@ class Cart {
   }
   /** Its letters are random, so it can only be continued. */
   async *write(length: number, call: Call): AsyncGenerator<string> {
-    await call.checkpoint();
     while (this.text.length < length) {
-      await payments.charge(1, { parent: call });
-      const letter = String.fromCharCode(97 + Math.floor(26 * Math.random()));
+      const letter = await call.step(`letter ${this.text.length}`, async (step) => {
+        await payments.charge(1, { parent: step });
+        return String.fromCharCode(97 + Math.floor(26 * Math.random()));
+      });
       this.text += letter;
       yield letter;
-      await call.checkpoint();
     }
   }
-  async *spend(count: number, call: Call): AsyncGenerator<number> {
-    for (let at = 0; at < count; at++)
-      yield await payments.charge(this.count, { parent: call }).then(() => at);
+  async *spend(count: number, { key }: Call): AsyncGenerator<number> {
+    for (let at = 0; at < count; at++) {
+      ledger.add(`${key} ${this.count}`);
+      yield await Promise.resolve(at);
+    }
   }
   async convert(steps: number, call: Call): Promise<number> {
-    while (this.count < steps) {
-      this.count++;
-      await call.checkpoint();
-    }
+    while (this.count < steps)
+      await call.step(`file ${this.count++}`, (step) => payments.charge(1, { parent: step }));
     if (steps === 4) throw new CallError('four', 'not four');
     return this.count;
   }
@@ -87,7 +93,7 @@ class Cart {
 
 async function cartsOf() {
   const shop = await shopOf(Cart);
-  const server = await serve('bank', bank, { ...shop.client, transport: 'tcp', signals: false });
+  const server = await serve('bank', bank, { ...shop.client, ...servingOf(bank) });
   const client = connectLibrary<typeof bank>('bank', { ...shop.client, timeoutMs: Infinity });
   onTestFinished(async () => {
     await Promise.all([client.close(), server.abort()]);
@@ -101,7 +107,7 @@ async function cartsOf() {
 const patient = { timeoutMs: Infinity, silenceTimeoutMs: Infinity };
 
 /** Each response ends after as many lines as `cut` says, and a bit of the next one. The gateway has done all of its work by then. */
-function cutting(cut: () => number | undefined, urlOf = (url: string) => url): ConnectOptions {
+function cutting(cut: () => number | undefined, urlOf = (url: string) => url): PageOptions {
   const send = async (url: string, init: RequestInit): Promise<Response> => {
     const response = await fetch(urlOf(url), init);
     const count = cut();
@@ -202,7 +208,7 @@ test("a page sees what the library's client sees, also if answers are lost and g
   await fc.assert(property, { numRuns: 25, seed: 1 });
 });
 
-test('a stream goes on from its checkpoint through lost answers, a lost server, other calls and a reload', async () => {
+test('a stream with steps goes on through lost answers, a lost server, other calls and a reload', async () => {
   const { url, server, startServer } = await cartsOf();
   const storage = storageOf();
   const cuts = [undefined, 1, 3, -1, 4];
@@ -210,20 +216,21 @@ test('a stream goes on from its checkpoint through lost answers, a lost server, 
     url,
     cutting(() => cuts.shift()),
   ).session({ storage });
+  await cart.add(3);
   const letters: string[] = [];
   const reader = cart.write(40)[Symbol.asyncIterator]();
   while (letters.length < 20) {
     letters.push(String((await reader.next()).value));
     if (letters.length === 8) await startServer().then(() => server.abort());
-    if (letters.length % 6 === 0) await cart.add(1);
-    expect((await cart.view()).text).toBe(letters.join(''));
+    expect(await cart.view()).toMatchObject({ text: '', count: 3 });
   }
   await cart.close();
   const reloaded = connect<typeof Cart>(url, patient).session({ storage });
-  expect((await reloaded.view()).text).toBe(letters.join(''));
-  await itemsOf(reloaded.write(40), Infinity, letters);
-  expect(await reloaded.view()).toMatchObject({ text: letters.join(''), count: 3 });
-  expect([letters.length, ledger.size]).toEqual([40, 40]);
+  const open = await unfinished(reloaded);
+  const all = open?.method === 'write' ? await itemsOf(open.resume()) : [];
+  expect(all.slice(0, 20)).toEqual(letters);
+  expect(await reloaded.view()).toMatchObject({ text: all.join(''), count: 3 });
+  expect([all.length, ledger.size]).toEqual([40, 40]);
   expect(storage.getItem(url)).toBe(await reloaded.save());
 });
 
@@ -283,23 +290,15 @@ test('a call without an effect keeps the key of a lost one, also if it fails or 
   expect(ledger.size).toBe(1);
 });
 
-test('the position of a stream that was given up does not outlast a change, or a full storage', async () => {
-  const { url, carts } = await cartsOf();
+test('a full storage fails a call before its step has an effect', async () => {
+  const { carts } = await cartsOf();
   const storage = storageOf();
   const setItem = vi.fn(storage.setItem);
   const cart = carts.session({ storage: { ...storage, setItem } });
-  const leaving = new AbortController();
-  for await (const letter of cart.write(9, { signal: leaving.signal })) {
-    leaving.abort(letter);
-    break;
-  }
-  expect(storage.getItem(url)).toContain('\n');
   await cart.add(1);
-  expect(storage.getItem(url)).not.toContain('\n');
   setItem.mockImplementationOnce(() => expect.fail('full'));
   await expect(cart.convert(3)).rejects.toMatchObject({ code: 'failed', message: 'convert: full' });
-  expect((await cart.view()).count).toBe(1);
-  expect(storage.getItem(url)).not.toContain('\n');
+  expect([(await cart.view()).count, ledger.size]).toEqual([1, 0]);
 });
 
 test("a page's own Content-Type and a huge timeout do no harm", async () => {
@@ -311,18 +310,18 @@ test("a page's own Content-Type and a huge timeout do no harm", async () => {
   ).toBe(1);
 });
 
-test('at servers of 0.2, a given key belongs to its session too', async () => {
+test('at servers of the last release, a given key belongs to its session too', async () => {
   const { client, server, startGateway } = await shopOf(Cart);
   await server.drain();
-  const program = `const { serve } = await import(${JSON.stringify(oldLibrary)});
+  const program = `const { serve } = await import(${JSON.stringify(`${released.root}/packages/rserpool/dist/rpc/index.js`)});
     const options = { registrars: ${JSON.stringify(client.registrars)}, transport: 'tcp', log() {} };
-    await serve('shop', class { pay(_, call) { return call.key; } }, options);
+    await serve('shop', class { pay(_, call) { return call.key; } }, { ...options, methods: ['pay'], key: 'ab'.repeat(32) });
     console.log('ready');`;
-  const old = spawn(process.execPath, ['--input-type=module', '-e', program], {
+  const child = spawn(process.execPath, ['--input-type=module', '-e', program], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  onTestFinished(() => void old.kill('SIGKILL'));
-  await once(old.stdout, 'data');
+  onTestFinished(() => void child.kill('SIGKILL'));
+  await once(child.stdout, 'data');
   const carts = connect<typeof Cart>(`${await startGateway()}/calls/shop`, patient);
   const [one, other] = [carts.session(), carts.session()];
   const keys = await Promise.all([one, one, other].map((cart) => cart.pay(undefined, { key: '1' })));

@@ -1,7 +1,7 @@
 // Runs that wait for their page, at real gateways and servers.
 import { randomUUID } from 'node:crypto';
-import type { Call } from 'rserpool';
-import { connect } from 'rserpool/browser';
+import type { Call } from 'rserpool/rpc';
+import { connect } from 'rserpool/rpc/browser';
 import { expect, test } from 'vitest';
 import { shopOf } from './front-door.ts';
 
@@ -17,11 +17,9 @@ class Shop {
     return order;
   }
   async *write(_: undefined, call: Call<Set<string>>): AsyncGenerator<number> {
-    await call.checkpoint();
     while (this.words < 20) {
-      call.context.add(`${this.words} ${call.key}`);
+      await call.step(`word ${this.words}`, ({ key }) => void call.context.add(key));
       yield this.words++;
-      await call.checkpoint();
     }
   }
 }
@@ -50,7 +48,7 @@ test('the next server runs no step for a journal that only the gateway has', asy
   expect([...ledger].map((charge) => charge.split(' ')[0])).toEqual([order]);
 });
 
-test('a stream with checkpoints pays once for each item that is taken, and sends only what it changes', async () => {
+test('a stream with steps pays once for each item that is taken, and sends its state only at the end', async () => {
   const { url, ledger } = await started();
   let loadedLength = 0;
   const counting = async (to: string, init: RequestInit): Promise<Response> => {
@@ -70,7 +68,8 @@ test('a stream with checkpoints pays once for each item that is taken, and sends
     expect(entries.get('shop')).toMatch(/^s\d\.[\w.~-]+$/); // programs take the entry for a token
   }
   expect([words, ledger.size]).toEqual([[...Array(20).keys()], 20]);
-  expect(loadedLength).toBeLessThan(150_000);
+  // Three tokens of 54 kB: the session's first, and one for each call. No step carries the state.
+  expect(loadedLength).toBeLessThan(200_000);
   expect(await shop.save()).toMatch(/^s1\./);
 });
 

@@ -1,8 +1,9 @@
 import { connect as connectTcp, createServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { policyValues } from '@rserpool/wire';
-import { connect, PoolElement, PoolUser, Registrar, serve, silent } from 'rserpool';
+import { PoolElement, PoolUser, Registrar, silent } from 'rserpool';
 import type { Policy, PolicyDefinition, PolicyMember } from 'rserpool';
+import { connect, serve } from 'rserpool/rpc';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { FollowedPool, GatewayMetrics, startTcpProxy } from '../src/index.ts';
 import { host, listen, portOf } from './pools.ts';
@@ -101,7 +102,13 @@ async function keep(starting: Promise<PoolElement>): Promise<void> {
 const ways: Record<string, Way> = {
   async connect(elements, network, client) {
     for (const element of elements)
-      await keep(serve('P', { who: () => element.elementId }, { ...network, ...element, signals: false }));
+      await keep(
+        serve(
+          'P',
+          { who: () => element.elementId },
+          { ...network, ...element, methods: ['who'], signals: false },
+        ),
+      );
     const pool = connect<{ who: () => number }>('P', { ...network, ...client });
     onTestFinished(() => pool.close());
     return () => pool.who();

@@ -2,9 +2,8 @@
 import { randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { Subprocess } from '@rserpool/transport/subprocess';
-import { connect } from 'rserpool';
-import type { Pool } from 'rserpool';
 import { requestType } from 'rserpool/internal';
+import { connect, type Pool } from 'rserpool/rpc';
 import { expect, onTestFinished } from 'vitest';
 import { host, startRegistrar } from './pools.ts';
 
@@ -47,7 +46,9 @@ export async function startApp(heapMb = 256): Promise<App> {
     gateway: postTo(gatewayPort, '/v1/calls/counters', requestType),
     json: postTo(gatewayPort, '/v1/pools/counters', 'application/json'),
   };
-  const opened = await post.handler(JSON.stringify({ id: 'first', tries: 0, input: '0', token: '' }));
+  const opened = await post.handler(
+    JSON.stringify({ id: 'first', run: 'first', tries: 0, input: '0', token: '' }),
+  );
   const token = /"first":"(.*?)"/.exec(opened)?.[1];
   const request = (members: object): string =>
     JSON.stringify({ id: randomUUID(), run: randomUUID(), tries: 0, input: '[0]', token, ...members });

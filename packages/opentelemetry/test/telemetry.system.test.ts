@@ -7,8 +7,8 @@ import {
 } from '@opentelemetry/sdk-metrics';
 import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-node';
 import type { ReadableSpan } from '@opentelemetry/sdk-trace-node';
-import { CallError, connect, serve, silent } from 'rserpool';
-import type { Call, Pool } from 'rserpool';
+import { CallError, connect, serve, silent } from 'rserpool/rpc';
+import type { Call, Pool } from 'rserpool/rpc';
 import { afterAll, afterEach, expect, onTestFinished, test } from 'vitest';
 import { TestProcess } from '../../rserpool/test/process.ts';
 import { startRegistrar } from '../../pool/test/world.ts';
@@ -30,6 +30,7 @@ afterAll(async () => {
 });
 
 const key = 'ab'.repeat(32);
+const methods = ['add', 'each'] as const;
 
 class Order {
   apples = 0;
@@ -47,8 +48,8 @@ class Order {
   }
 }
 
-async function serveHere(registrars: readonly string[], compatibility?: '0.1'): Promise<void> {
-  const server = await serve('Orders', Order, { registrars, key, compatibility, around: telemetry });
+async function serveHere(registrars: readonly string[]): Promise<void> {
+  const server = await serve('Orders', Order, { registrars, key, methods, around: telemetry });
   onTestFinished(() => server.abort());
 }
 
@@ -164,7 +165,7 @@ test('each step has a span, unless it is only replayed', async () => {
   }
   const server = await serve('Carts', Cart, {
     registrars,
-    strict: true,
+    key,
     methods: ['pay'],
     around: telemetry,
     log: silent,
@@ -187,20 +188,11 @@ test('each step has a span, unless it is only replayed', async () => {
   expect(names).toEqual(['quote', 'reserve', 'charge', 'charge', 'print']);
 });
 
-test("with compatibility '0.1' too, a stream runs inside the span of its call", async () => {
-  const registrars = [(await startRegistrar()).asapAddress];
-  await serveHere(registrars, '0.1');
-  for await (const number of open(registrars).each()) expect.unreachable(`an empty order has ${number}`);
-  expect(tree()).toEqual([
-    ['INTERNAL call Orders/each', ['CLIENT Orders/each', ['SERVER Orders/each', 'INTERNAL last query']]],
-  ]);
-});
-
 test('a call without a trace does not join the span in which its server was started', async () => {
   const { asapAddress } = await startRegistrar();
   const registrars = [asapAddress];
   const listen = asapAddress.startsWith('tls:') ? 'tls://127.0.0.1:0' : 'tcp://127.0.0.1:0';
-  const options = { registrars, around: telemetry, listen };
+  const options = { registrars, key, methods, around: telemetry, listen };
   const server = await trace
     .getTracer('shop')
     .startActiveSpan('start', () => serve('Orders', Order, options));

@@ -2,8 +2,8 @@
 // Prints the handler's port.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { serve } from 'rserpool';
-import { handler, nodeListener } from 'rserpool/handler';
+import { serve } from 'rserpool/rpc';
+import { handler, nodeListener } from 'rserpool/rpc/handler';
 
 const [registrar, place, budget] = process.argv.slice(2);
 globalThis.ownData = Array.from({ length: 150 }, () =>
@@ -20,7 +20,7 @@ async function gather({ callers }) {
 }
 
 const service = { methods: ['gather'], key: '7'.repeat(64), memoryBudget: budget === 'on', log() {} };
-await serve('imports', { gather }, { ...service, strict: true, registrars: [registrar], transport: 'tcp' });
+await serve('imports', { gather }, { ...service, registrars: [registrar], transport: 'tcp' });
 const web = createServer(nodeListener(handler({ gather }, { ...service, pool: 'imports' })));
 await once(web.listen(0, '127.0.0.1'), 'listening');
 console.log(web.address().port);

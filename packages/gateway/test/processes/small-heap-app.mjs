@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { setTimeout } from 'node:timers/promises';
 import { FollowedPool, GatewayMetrics, startHttpApi } from '@rserpool/gateway';
-import { serve } from 'rserpool';
-import { handler, nodeListener } from 'rserpool/handler';
+import { serve } from 'rserpool/rpc';
+import { handler, nodeListener } from 'rserpool/rpc/handler';
 
 const gathering = [];
 

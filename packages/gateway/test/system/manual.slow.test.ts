@@ -31,8 +31,9 @@ const mortalServer = `
   }).listen(process.argv[2], () => console.log('ready'));`;
 
 const ordersServer = `
-  import { serve } from 'rserpool';
-  await serve('orders', class { apples = 0; add({ apples }) { return (this.apples += apples); } }, { registrars: ['10.9.0.1'] });
+  import { serve } from 'rserpool/rpc';
+  class Order { apples = 0; add({ apples }) { return (this.apples += apples); } }
+  await serve('orders', Order, { methods: ['add'], key: 'ab'.repeat(32), registrars: ['10.9.0.1'] });
   console.log('ready');`;
 
 const ports = [8081, 8082, 8083, 8084, 8085];
