@@ -11,7 +11,7 @@ const help = `Calls in worlds drawn from seeds: servers die, hang, leave, come b
   npm run call-worlds -- --seed N [--trace]            one; with every message and event of it
 
 Options
-  --steps       the library's handlers, with steps, tokens, checkpoints and inner calls
+  --steps       the library's handlers, with steps, tokens, streams and inner calls
   --commits     sessions of the message API with commits, under the same faults
   --protection  compare server selection and load shedding with round robin and no limit; it has no --seconds or --trace
   --seeds N     how many seeds (2000)

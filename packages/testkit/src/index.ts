@@ -1,4 +1,3 @@
-export * from './compatibility.ts';
 export * from './transport-compliance/compliance-world.ts';
 export * from './transport-compliance/transport-compliance.ts';
 export { newCallClient } from './call-world/new-call-client.ts';

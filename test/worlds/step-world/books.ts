@@ -2,7 +2,6 @@ import type { PendingCall } from '@rserpool/call-engine';
 import type { Host } from '@rserpool/core';
 import { Draw } from '@rserpool/testkit';
 import type { PoolWorld } from '@rserpool/world';
-import type { RuleMix, RuleSet } from './rule-sets.ts';
 
 /** Of a journal, as docs/reference/formats/calls.md describes it. */
 export interface Entry {
@@ -25,13 +24,11 @@ export class Job {
   readonly firstAttemptsMs = new Map<string, number>();
   /** For each run, the steps that it has reached. */
   readonly runs: Set<string>[] = [];
-  /** The rules of the servers at which its runs have reached a step. */
-  readonly ruleSets = new Set<RuleSet>();
   /** The steps with a mistake that their server had to reject. */
   readonly rejectedSteps = new Set<string>();
   /** Its call has neither a session nor a key. */
   isKeyless = false;
-  /** A run has thrown what finishes a call only under the released rules. */
+  /** A run has thrown what must leave its call unfinished. */
   hasKeptKeys = false;
   /** The most items that a reader has asked for. */
   asked = 0;
@@ -62,14 +59,13 @@ export class Job {
 /** What a world knows, and none of its processes. */
 export class Books {
   readonly world: PoolWorld;
-  readonly mix: RuleMix;
   readonly draw: Draw;
   readonly counts: Record<string, number> = {};
   readonly trace: ((text: string) => void) | undefined;
   isDisturbed = true;
   /** How far the wall clock has jumped ahead of the timers. */
   skippedMs = 0;
-  /** The runs at servers with `unwind` whose `finally` has not run. */
+  /** The runs whose `finally` has not run. */
   readonly openRuns = new Set<{ readonly job: Job; readonly host: Host }>();
   /** The first. It is kept here, since the library catches what a handler throws. */
   failure: Error | undefined;
@@ -78,9 +74,8 @@ export class Books {
   /** Segments that no client has got yet, by their bytes. */
   readonly #segments = new Map<string, string>();
 
-  constructor(world: PoolWorld, mix: RuleMix, print?: (line: string) => void) {
+  constructor(world: PoolWorld, print?: (line: string) => void) {
     this.world = world;
-    this.mix = mix;
     this.draw = new Draw(world.clock.randomStream('steps'));
     this.trace = print && ((text) => print(`${world.clock.nowMs.toFixed(3)} ${text}`));
   }

@@ -1,13 +1,12 @@
 import type { Host } from '@rserpool/core';
-import type { StepOptions } from 'rserpool';
+import type { StepOptions } from 'rserpool/rpc';
 import { sleep } from './async-clock.ts';
 import type { Books, Job } from './books.ts';
 import { codeOf } from './program.ts';
-import type { RuleSet } from './rule-sets.ts';
 
 /** Longer than the default timeout of the world's clients. */
 const slowStepMs = 3_500;
-const defaultKeyTtlMs: Record<RuleSet, number> = { released: Infinity, rpc: 24 * 3_600_000 };
+const defaultKeyTtlMs = 24 * 3_600_000;
 
 /** Random options for one step in one run, the faults that need them, and the checks that they are obeyed. */
 export class DrawnOptions {
@@ -37,9 +36,9 @@ export class DrawnOptions {
   }
 
   /** Checks that an attempt may start. @param heldEntries how many journal entries the client had when it sent the call */
-  onAttempt(heldEntries: number, rules: RuleSet): void {
+  onAttempt(heldEntries: number): void {
     const [books, job, name] = [this.#books, this.#job, this.#name];
-    const { retries = 0, retryDelayMs = 0, keyTtlMs = defaultKeyTtlMs[rules] } = this.options;
+    const { retries = 0, retryDelayMs = 0, keyTtlMs = defaultKeyTtlMs } = this.options;
     const { nowMs } = books.world.clock;
     const failure = this.#lastFailure?.attempt === this.#attempts ? this.#lastFailure : undefined;
     if (this.#attempts > 0) books.count('retries');

@@ -3,7 +3,6 @@ import { CallScheduler, CallServer } from '@rserpool/call-engine';
 import type { JournalCipher } from '@rserpool/call-engine';
 import { ServedSession, plainCookies } from '@rserpool/core';
 import type { ElementService, ServiceContext, UserProcess } from '@rserpool/world';
-import { strictRules } from '../../../packages/rserpool/src/calls/call-rules.ts';
 import type { CallingPool } from '../../../packages/rserpool/src/calls/client/calling-pool.ts';
 import { Handlers } from '../../../packages/rserpool/src/calls/server/handlers.ts';
 import type { ServiceOptions } from '../../../packages/rserpool/src/calls/server/serve-options.ts';
@@ -11,7 +10,6 @@ import { digest } from '../../../packages/rserpool/src/calls/server/state-keys.t
 import { journalCiphers } from '../../../packages/rserpool/src/calls/server/steps/journal-ciphers.ts';
 import { rpcRules } from '../../../packages/rserpool/src/rpc/rules.ts';
 import type { Books } from './books.ts';
-import type { RuleSet } from './rule-sets.ts';
 import { newCallClient } from '@rserpool/testkit';
 
 export { CallError } from '../../../packages/rserpool/src/calls/call-error.ts';
@@ -32,9 +30,7 @@ export function serviceOf(
   { host, poolHandle, seal, accepts }: ServiceContext,
   handlers: object,
   options: ServiceOptions<object, unknown>,
-  rules: RuleSet,
 ): ElementService {
-  const releasedRules = options.strict === true ? strictRules : undefined;
   const servers: CallServer[] = [];
   const ciphers = journalCiphers('pool', () => [new Uint8Array(32)]);
   const watched = (cipher: JournalCipher): JournalCipher => ({
@@ -48,13 +44,7 @@ export function serviceOf(
   const parts = {
     host,
     digest,
-    service: new Handlers(
-      'pool',
-      handlers,
-      options,
-      () => undefined,
-      rules === 'rpc' ? rpcRules : releasedRules,
-    ),
+    service: new Handlers('pool', handlers, { ...options, unwind: true }, () => undefined, rpcRules),
     scheduler: new CallScheduler(host),
     sealing: {
       poolHandle,
@@ -85,14 +75,14 @@ export function serviceOf(
   };
 }
 
-export function poolOf(books: Books, user: UserProcess, name: string, rules: RuleSet): CallingPool {
+export function poolOf(books: Books, user: UserProcess, name: string): CallingPool {
   const onFailover = (): void => void books.count('failovers');
   const pool: Partial<Record<keyof CallingPool, unknown>> = {
     name,
     host: user.host,
     timers: globalThis, // `runUntil` makes them virtual
     timeoutMs: 3_000,
-    rules: rules === 'rpc' ? rpcRules : strictRules,
+    rules: rpcRules,
     client: newCallClient(user, name, { silenceTimeoutMs: 600, connectTimeoutMs: 400, onFailover }),
     obstacleOf: () => 'a fault',
     onSaved: () => undefined,

@@ -6,10 +6,9 @@ import { Customer, watchCalls } from './customer.ts';
 import { drainTimeoutMs, poolOf, serviceOf } from './library.ts';
 import type { Call } from './library.ts';
 import { drawProgram } from './program.ts';
-import { drawRuleSet, hasRpc, ruleMixOf } from './rule-sets.ts';
 import { bankOf, shopClass, shopObject } from './shop.ts';
 import { StepJob } from './step-job.ts';
-import { payInstalments, readCounted, tipFromToken } from './stepless-jobs.ts';
+import { readMetered, readSkipping, tipFromToken } from './stepless-jobs.ts';
 
 export interface StepWorldResult {
   readonly counts: Readonly<Record<string, number>>;
@@ -24,14 +23,13 @@ const users = ['u1', 'u2'] as const;
 const settlingMs = 120_000;
 /** Longer than any step. */
 const unwindingMs = 10_000;
-/** Longer than `rserpool/rpc` trusts an idempotency key by default. */
+/** Longer than a server trusts an idempotency key by default. */
 const longPauseMs = 25 * 3_600_000;
 
 /**
  * The library's handlers and clients run drawn programs, while servers die, freeze, drain, are cut off and come back in another version.
- * Every third world serves an object, and every second is `strict`. The other classes also have checkpoints. In three of five
- * worlds, steps have options, handlers have bugs, and most servers unwind. In four of seven, servers or clients follow the rules of
- * `rserpool/rpc`, and handlers make the mistakes on which the rules differ.
+ * Every third world serves an object. Handlers make mistakes that their servers must reject. In three of five worlds, steps also have
+ * options, and handlers have bugs.
  * @param seconds virtual time with faults
  * @param print for a trace
  * @throws WorldViolation when a promise is broken
@@ -48,22 +46,18 @@ class StepWorld {
   readonly #world: PoolWorld;
   readonly #books: Books;
   readonly #hasState: boolean;
-  /** Whether all servers are. */
-  readonly #isStrict: boolean;
   readonly #usesOptions: boolean;
 
   constructor(seed: number, print: ((line: string) => void) | undefined) {
     const network = { failureDetectionMs: 1_500, connectTimeoutMs: 400 };
     const world = (this.#world = new PoolWorld({ seed, fidelity: 'typed', network }));
-    const books = (this.#books = new Books(world, ruleMixOf(seed), print));
+    const books = (this.#books = new Books(world, print));
     this.#hasState = seed % 3 !== 0;
-    this.#isStrict = seed % 2 === 0 || books.mix.servers === 'rpc';
     this.#usesOptions = seed % 5 < 3;
     world.startRegistrar('r1', { registrarId: 1, peers: [] });
     world.startElement('bank', {
       ...{ pool: 'bank', registrars, elementId: 100 },
-      service: (context) =>
-        serviceOf(books, context, bankOf(books), {}, drawRuleSet(books.draw, books.mix.servers)),
+      service: (context) => serviceOf(books, context, bankOf(books), { methods: ['charge'] }),
     });
     for (const name of servers) this.#start(name);
     world.clock.runFor(1_000);
@@ -73,12 +67,7 @@ class StepWorld {
     const [world, books] = [this.#world, this.#books];
     const { clock } = world;
     const clientAt = (name: string): ReturnType<typeof poolOf> =>
-      poolOf(
-        books,
-        world.startUser(name, { registrars }),
-        'shop',
-        drawRuleSet(books.draw, books.mix.clients),
-      );
+      poolOf(books, world.startUser(name, { registrars }), 'shop');
     const pools = [clientAt(users[0]), clientAt(users[1])] as const;
     for (const { client } of pools) watchCalls(books, client);
     const busy = new Set(users.map(() => new Customer(books, pools, this.#hasState)));
@@ -88,7 +77,7 @@ class StepWorld {
         (thrown: unknown) => books.fail(thrown),
       );
     this.#later(100, () => this.#strike());
-    if (this.#usesOptions && hasRpc(books.mix)) this.#later(500, () => (books.skippedMs += longPauseMs));
+    if (this.#usesOptions) this.#later(500, () => (books.skippedMs += longPauseMs));
     clock.setTimer(disturbedMs, () => (books.isDisturbed = false));
     await this.#runUntil(() => busy.size === 0 || books.failure !== undefined, disturbedMs + settlingMs);
     for (const { job } of busy) books.violation('calls-end', job, 'it is still open');
@@ -117,16 +106,13 @@ class StepWorld {
   async #shop(customer: Customer): Promise<void> {
     const books = this.#books;
     const { draw } = books;
-    const hasCheckpoints = !this.#isStrict && books.mix.servers === 'released';
     await customer.pause(20);
     while (books.isDisturbed) {
       const isStream = draw.chance(0.6);
       const program = drawProgram(draw, isStream);
-      let work = (by: Customer): Promise<void> => new StepJob(by, program, isStream, this.#isStrict).run();
-      if (this.#hasState && draw.chance(hasCheckpoints ? 0.5 : 0.1))
-        work = hasCheckpoints
-          ? draw.oneOf(tipFromToken, payInstalments, readCounted, readCounted)
-          : tipFromToken;
+      let work = (by: Customer): Promise<void> => new StepJob(by, program, isStream).run();
+      if (this.#hasState && draw.chance(0.25))
+        work = draw.oneOf(tipFromToken, tipFromToken, readMetered, readMetered, readSkipping);
       // The same call after one that has ended is a new one.
       do {
         await work(customer);
@@ -138,15 +124,16 @@ class StepWorld {
 
   #start(name: (typeof servers)[number]): void {
     const [world, books] = [this.#world, this.#books];
-    const rules = drawRuleSet(books.draw, books.mix.servers);
-    const pool = poolOf(books, world.startUser(clientOf(name), { registrars }), 'bank', rules);
+    const pool = poolOf(books, world.startUser(clientOf(name), { registrars }), 'bank');
     const bank = { pool, session: undefined, around: undefined };
-    const methods = ['order', 'chat', ...(this.#hasState ? ['view', 'add', 'tip'] : [])];
+    const methods = [
+      'order',
+      'chat',
+      ...(this.#hasState ? ['view', 'add', 'tip', 'setRate', 'meter', 'skip'] : []),
+    ];
     const usesOptions = this.#usesOptions;
-    const unwind = rules === 'rpc' || (usesOptions && books.draw.chance(0.7));
     const options = {
-      unwind,
-      ...(rules === 'rpc' ? { methods } : this.#isStrict && { strict: true, methods }),
+      methods,
       ...(books.draw.chance(0.3) && { around: (_: Call, next: () => Promise<unknown>) => next() }),
     };
     world.startElement(name, {
@@ -162,19 +149,11 @@ class StepWorld {
           name,
           books,
           bank,
-          rules,
           usesOptions,
-          unwind,
           host: context.host,
           isNewer: books.draw.chance(0.5),
         };
-        return serviceOf(
-          books,
-          context,
-          this.#hasState ? shopClass(server) : shopObject(server),
-          options,
-          rules,
-        );
+        return serviceOf(books, context, this.#hasState ? shopClass(server) : shopObject(server), options);
       },
     });
   }

@@ -1,6 +1,6 @@
 // The handlers that the servers of a world have.
 import type { Host } from '@rserpool/core';
-import type { Step } from 'rserpool';
+import type { Step } from 'rserpool/rpc';
 import { sleep } from './async-clock.ts';
 import type { Books, Job } from './books.ts';
 import { DrawnOptions } from './drawn-options.ts';
@@ -9,7 +9,6 @@ import type { Call, CallOptions, RemoteParts } from './library.ts';
 import { Mistakes } from './mistakes.ts';
 import { Interpreter, isAbort } from './program.ts';
 import type { Account, Effects, Program } from './program.ts';
-import type { RuleSet } from './rule-sets.ts';
 
 export interface Server {
   readonly name: string;
@@ -18,9 +17,7 @@ export interface Server {
   readonly bank: RemoteParts;
   /** It has another field, a step in front of some others, and sends the bank another input. */
   readonly isNewer: boolean;
-  readonly rules: RuleSet;
   readonly usesOptions: boolean;
-  readonly unwind: boolean;
 }
 
 function debit(books: Books, key: string, job: Job, name: string, cents: number): number {
@@ -46,14 +43,10 @@ export function shopObject(server: Server): object {
 
 export function shopClass(server: Server): object {
   const { books, host, bank } = server;
-  const pay = async (name: number, call: Call): Promise<void> => {
-    // `rserpool/rpc` takes no Call as a parent, and all servers of a pool must derive the same key.
-    const keying = books.mix.servers === 'released' ? { parent: call } : { key: call.key };
-    await callByName(bank, 'charge', { cents: 1 }, { ...keying, meta: { ...call.meta, name: String(name) } });
-    await sleep(host, books.draw.exponential(40));
-  };
+  const work = (): Promise<void> => sleep(host, books.draw.exponential(40));
   class Shop {
     total = 0;
+    rate = 1;
 
     view(): number {
       return this.total;
@@ -74,29 +67,26 @@ export function shopClass(server: Server): object {
     // The others have no steps.
 
     async tip(_: unknown, call: Call): Promise<void> {
-      await pay(0, call);
+      await callByName(bank, 'charge', { cents: 1 }, { key: call.key, meta: { ...call.meta, name: 'tip' } });
+      await work();
     }
 
-    async instalments(upTo: number, call: Call): Promise<void> {
-      while (this.total < upTo) {
-        await pay(this.total++, call);
-        await call.checkpoint();
+    setRate(rate: number): void {
+      this.rate = rate;
+    }
+
+    /** If the rate has changed meanwhile, a second run would bill the first items at the wrong one, so it has to fail. */
+    async *meter(count: number): AsyncGenerator<number> {
+      for (let item = 0; item < count; item++) {
+        await work();
+        this.total += this.rate;
+        yield item;
       }
     }
 
-    async *convert(upTo: number, call: Call): AsyncGenerator<number> {
-      while (this.total < upTo) {
-        await pay(this.total, call);
-        yield this.total++;
-        await call.checkpoint();
-      }
-    }
-
-    /** A second run lacks what the first has counted, so it has to fail. */
-    async *skip(upTo: number, call: Call): AsyncGenerator<number> {
-      for (let item = this.total + call.received; item < upTo; item++) {
-        await sleep(host, books.draw.exponential(40));
-        this.total++;
+    async *skip(count: number, call: Call): AsyncGenerator<number> {
+      for (let item = call.received; item < count; item++) {
+        await work();
         yield item;
       }
     }
@@ -123,11 +113,11 @@ class StepsOfRun implements Effects {
     this.#server = server;
     this.#call = call;
     this.#job = server.books.job(call.meta['job']);
-    this.#mistakes = new Mistakes(server.books, this.#job, server.rules);
+    this.#mistakes = new Mistakes(server.books, this.#job);
     this.#job.runs.push(this.#reached);
     server.books.count('runs');
     server.books.trace?.(
-      `job ${this.#job.id}: runs at ${server.name} (${server.rules})${server.isNewer ? ', which is newer' : ''}`,
+      `job ${this.#job.id}: runs at ${server.name}${server.isNewer ? ', which is newer' : ''}`,
     );
   }
 
@@ -233,7 +223,7 @@ class StepsOfRun implements Effects {
       this.#mistakes.onOutcome(name);
       return result as number;
     } catch (thrown) {
-      if (this.#server.unwind && isAbort(thrown)) this.#isDiscarded = true;
+      if (isAbort(thrown)) this.#isDiscarded = true;
       else if (thrown instanceof CallError && thrown.code === 'declined') this.#mistakes.onOutcome(name);
       else this.#server.books.violation('handlers-catch-only-verdicts', this.#job, String(thrown));
       throw thrown;
@@ -254,21 +244,20 @@ class StepsOfRun implements Effects {
 
   /** @returns what the run calls in its `finally` */
   #acquire(): () => void {
-    const { books, host, unwind } = this.#server;
+    const { books, host } = this.#server;
     const run = { job: this.#job, host };
-    if (unwind) books.openRuns.add(run);
+    books.openRuns.add(run);
     return () => books.openRuns.delete(run);
   }
 
   /** @returns what the step's function calls first */
   #reach(name: string): (drawn: DrawnOptions | undefined) => void {
-    const { books, rules } = this.#server;
+    const { books } = this.#server;
     const [job, last, items] = [this.#job, this.#last, this.#items];
     this.#reached.add(name);
-    job.ruleSets.add(rules);
     return (drawn) => {
-      drawn?.onAttempt(Number(this.#call.meta['held']), rules);
-      if (job.isKeyless && !job.ruleSets.has('released'))
+      drawn?.onAttempt(Number(this.#call.meta['held']));
+      if (job.isKeyless)
         books.violation('steps-need-a-key', job, `'${name}' starts without a session or a key`);
       if (this.#isDiscarded) books.violation('discarded-runs-start-no-step', job, `'${name}' starts`);
       books.count('steps');

@@ -1,4 +1,4 @@
-import type { CallError } from 'rserpool';
+import type { CallError } from 'rserpool/rpc';
 import { passingCodes } from './customer.ts';
 import type { Customer } from './customer.ts';
 import { listed, runLocally } from './local-run.ts';
@@ -6,7 +6,6 @@ import type { Ending, Leaving } from './local-run.ts';
 import { keepsKeys } from './mistakes.ts';
 import { codeOf } from './program.ts';
 import type { Program } from './program.ts';
-import { hasRpc } from './rule-sets.ts';
 
 const keylessRejection = "a call with steps needs a session, a 'key' or a 'parent'";
 /** The messages with which a server rejects a step. Each begins with the step's name. */
@@ -18,7 +17,6 @@ export class StepJob {
   readonly #customer: Customer;
   readonly #program: Program;
   readonly #isStream: boolean;
-  readonly #isStrict: boolean;
   readonly #key: string | undefined;
   /** The reader leaves its loop after so many items. */
   readonly #wanted: number;
@@ -29,14 +27,13 @@ export class StepJob {
   /** The last reader has left before its client knew of any step. It waits for no end, and so hears of no failure. */
   #hasLeftEarly = false;
 
-  constructor(customer: Customer, program: Program, isStream: boolean, isStrict: boolean) {
-    this.#isStrict = isStrict;
-    const { draw, mix } = customer.books;
+  constructor(customer: Customer, program: Program, isStream: boolean) {
+    const { draw } = customer.books;
     this.#customer = customer;
     this.#program = program;
     this.#isStream = isStream;
     const { job, hasState } = customer;
-    job.isKeyless = !hasState && hasRpc(mix) && draw.chance(0.25);
+    job.isKeyless = !hasState && draw.chance(0.25);
     this.#key = (hasState ? draw.chance(0.3) : !job.isKeyless) ? job.id : undefined;
     this.#wanted = draw.chance(0.4) ? draw.small(1, 12, 3) : Infinity;
   }
@@ -79,16 +76,15 @@ export class StepJob {
     }
   }
 
-  /** A call that a released server has begun continues anywhere, so a rejected one has had no step. */
   #auditKeylessRejection(): void {
     const { books, job } = this.#customer;
     books.count('rejected without a key');
     job.isAudited = true;
-    if (!job.isKeyless || !job.ruleSets.has('rpc') || job.hasStartedSteps)
+    if (!job.isKeyless || job.hasStartedSteps)
       books.violation('rejections-have-a-cause', job, 'it was rejected for lack of a key');
   }
 
-  /** Compares an error with what the rules of its server promise. */
+  /** Compares an error with what the handler has done wrong. */
   #checkRules({ message, unfinished }: CallError): void {
     const { books, job } = this.#customer;
     if (message.includes(keepsKeys) && unfinished !== true)
@@ -99,10 +95,7 @@ export class StepJob {
     if (!job.rejectedSteps.has(step)) books.violation('rejections-have-a-cause', job, message);
   }
 
-  /**
-   * Only a bug, an expired key or a step of the newer version may leave a call unfinished with such an error. Under the rules of
-   * `rserpool/rpc`, so does any exception but a CallError.
-   */
+  /** Only an exception other than a CallError, an expired key or a step of the newer version may leave a call unfinished with such an error. */
   #saysUnfinished({ code, message, unfinished }: CallError): boolean {
     const { books, job } = this.#customer;
     if (unfinished !== true) return false;
@@ -168,13 +161,6 @@ export class StepJob {
         hasAsked = true;
         if (!stop.signal.aborted) job.asked = Math.max(job.asked, items + 1);
       }
-    } catch (thrown) {
-      // Without `strict`, a stream that times out before its first step commits, as in the releases, and `done` says so.
-      const mayCommit = this.#isStream && !this.#isStrict && customer.hasState && !job.hasStartedSteps;
-      timer?.cancel();
-      if (!mayCommit || codeOf(thrown) !== 'timeout' || (await (thrown as CallError).done) !== true)
-        throw thrown;
-      leave();
     } finally {
       timer?.cancel();
     }

@@ -1,4 +1,4 @@
-// Inner calls, tokens and checkpoints of handlers without steps.
+// Inner calls, tokens and streams of handlers without steps.
 import { passingCodes } from './customer.ts';
 import type { Customer } from './customer.ts';
 import { codeOf } from './program.ts';
@@ -16,26 +16,22 @@ export async function tipFromToken(customer: Customer): Promise<void> {
   books.expect('charged-once', job, job.charges.size, 1);
 }
 
-/** A retry with the same key goes on from the last checkpoint. */
-export async function payInstalments(customer: Customer): Promise<void> {
-  const { books, job } = customer;
-  const count = books.draw.integer(1, 6);
-  const upTo = (customer.total += count);
-  await customer.insist(() => customer.call('instalments', upTo, { ...customer.drawTimeout(), key: job.id }));
-  books.expect('checkpoints-count-once', job, [await customer.view(), job.charges.size], [upTo, count]);
-}
-
 /** A stream that runs again commits what a single run would, or it fails. */
-export async function readCounted(customer: Customer): Promise<void> {
-  const { books, job, total } = customer;
-  const method = books.draw.oneOf('convert', 'skip');
+export async function readMetered(customer: Customer): Promise<void> {
+  const { books, job } = customer;
   const count = books.draw.integer(1, 8);
-  let next = total;
+  const setRate = (rate: number): Promise<unknown> => customer.insist(() => customer.call('setRate', rate));
+  let [next, rate, billed] = [0, 1, 0];
+  await setRate(rate);
   try {
-    for await (const item of customer.call(method, total + count)) {
+    for await (const item of customer.call('meter', count)) {
       books.expect('streams-continue', job, item, next++);
+      billed += rate;
+      if (books.draw.chance(0.3)) await setRate(++rate);
       if (books.draw.chance(0.4)) await customer.pause(50);
     }
+    books.expect('streams-continue', job, next, count);
+    customer.total += billed;
   } catch (thrown) {
     books.count('failedStreams');
     books.expect(
@@ -43,20 +39,25 @@ export async function readCounted(customer: Customer): Promise<void> {
       job,
       codeOf(thrown),
       ...passingCodes,
-      method === 'skip' && 'stream-diverged',
+      rate > 1 && 'stream-diverged',
     );
-    await customer.save(true);
-    customer.total = await customer.view();
-    // The last item may lack its checkpoint.
-    books.expect(
-      'reruns-count-once',
-      job,
-      customer.total,
-      ...(method === 'skip' ? [total] : [next, next - 1]),
-    );
-    return;
   }
-  customer.total += count;
-  const expected = [customer.total, customer.total, method === 'skip' ? 0 : count];
-  books.expect('reruns-count-once', job, [next, await customer.view(), job.charges.size], expected);
+  books.expect('reruns-count-once', job, await customer.view(), customer.total);
+}
+
+/** A stream that reads `call.received` continues behind the reader's last item. */
+export async function readSkipping(customer: Customer): Promise<void> {
+  const { books, job } = customer;
+  const count = books.draw.integer(1, 8);
+  let next = 0;
+  try {
+    for await (const item of customer.call('skip', count)) {
+      books.expect('streams-continue', job, item, next++);
+      if (books.draw.chance(0.4)) await customer.pause(50);
+    }
+    books.expect('streams-continue', job, next, count);
+  } catch (thrown) {
+    books.count('failedStreams');
+    books.expect('calls-fail-for-a-reason', job, codeOf(thrown), ...passingCodes);
+  }
 }

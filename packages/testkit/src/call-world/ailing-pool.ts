@@ -50,8 +50,6 @@ export class AilingPool {
     this.draw = new Draw(world.clock.randomStream('ailments'));
     world.startRegistrar('r', { registrarId: 1, peers: [] });
     const isRandom = this.draw.chance(0.5);
-    // The greeting of release 0.3 says nothing of comparisons.
-    const old = this.draw.oneOf(-1, -1, 1);
     for (let index = 0; index < servers; index++) {
       const [name, load] = [`e${index}`, index === 0 ? 0 : 2 ** 30];
       const condition = { workMs: () => 100, failure: () => undefined, connections: Infinity };
@@ -62,7 +60,7 @@ export class AilingPool {
         name,
         condition,
         limits: limits?.(index) ?? {},
-        invitesComparison: index === old ? undefined : !hasPriorities,
+        invitesComparison: !hasPriorities,
       };
       this.#conditions.push(condition);
       world.startElement(name, {

@@ -16,7 +16,7 @@ export interface AilingOptions {
   readonly name: string;
   readonly condition: Condition;
   readonly limits: Partial<CallLimits>;
-  readonly invitesComparison: boolean | undefined;
+  readonly invitesComparison: boolean;
 }
 
 /** A server that stays alive however bad it is. It answers with its name. */

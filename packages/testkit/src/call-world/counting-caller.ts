@@ -1,9 +1,8 @@
-import { callFailures } from '@rserpool/call-engine';
-import type { CallOutcome } from '@rserpool/call-engine';
+import { callFailures, encodeValue } from '@rserpool/call-engine';
+import type { CallClient, CallOutcome, CallSession } from '@rserpool/call-engine';
 import type { FailoverReason } from '@rserpool/core';
 import type { UserProcess } from '@rserpool/world';
 import type { CallLedger } from './call-ledger.ts';
-import type { CallingSide } from './calling-sides.ts';
 import { brokenServer, itemsOfStream, pageBytes } from './counting-calls.ts';
 import type { CallCounts, CallMethod, CounterView } from './counting-calls.ts';
 
@@ -29,8 +28,10 @@ interface MadeCall {
 
 /** A session whose calls count, and what its application knows of them. */
 export class CountingCaller {
-  readonly side: CallingSide;
   openCalls = 0;
+  readonly #client: CallClient;
+  /** Undefined without a state. */
+  readonly #session: CallSession | undefined;
   readonly #name: string;
   readonly #user: UserProcess;
   readonly #options: CountingCallerOptions;
@@ -38,8 +39,9 @@ export class CountingCaller {
   readonly #known = { count: 0, newer: 0 };
   #calls = 0;
 
-  constructor(user: UserProcess, side: CallingSide, number: number, options: CountingCallerOptions) {
-    this.side = side;
+  constructor(user: UserProcess, client: CallClient, number: number, options: CountingCallerOptions) {
+    this.#client = client;
+    this.#session = options.hasState ? client.session() : undefined;
     this.#user = user;
     this.#name = `${user.name}/${number}`;
     this.#options = options;
@@ -62,7 +64,7 @@ export class CountingCaller {
           this.#violation('streams-continue', `item ${String(item)} of ${call.token} instead of ${items}`);
         host.setTimer(ms, () => made.giveCredit(item));
       },
-      onLost: (reason?: FailoverReason) => {
+      onLost: (reason: FailoverReason) => {
         call.wasLost = true;
         if (reason === 'lost' || reason === 'aborted' || reason === 'silent') call.crashes++;
         if (call.crashes > (this.#options.maxDeliveryAttempts ?? Infinity) && method !== 'count')
@@ -77,12 +79,18 @@ export class CountingCaller {
       },
     };
     this.openCalls++;
-    const made = this.side.call(method, ms, { token: call.token }, handler);
+    const order = { method, input: encodeValue(ms), meta: { token: call.token } };
+    const made = (this.#session ?? this.#client).call(order, handler);
     if (withdrawAfterMs === Infinity) return;
     host.setTimer(withdrawAfterMs, () => {
       call.isWithdrawn = true;
       made.cancel();
     });
+  }
+
+  /** Leaves the session's server without a reason. */
+  failover(): void {
+    this.#session?.home?.abort('requested');
   }
 
   #isDone({ method, token, isWithdrawn }: MadeCall, result: unknown): void {

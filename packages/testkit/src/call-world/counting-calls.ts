@@ -90,8 +90,6 @@ export interface CountingOptions {
   readonly counts: CallCounts;
   readonly hasState: boolean;
   readonly isNewer: boolean;
-  /** Of the format of calls. */
-  readonly version: 1 | 2 | 3 | 4;
   readonly invitesComparison: boolean;
   /** It is at `maxStreams`. */
   readonly isFull: boolean;
@@ -149,7 +147,6 @@ export class CountingCalls implements ElementService, CallService {
         scheduler,
         sealing,
         invitesComparison: this.#options.invitesComparison,
-        maxVersion: this.#options.version,
       });
       this.#servers.add(server);
       return server;

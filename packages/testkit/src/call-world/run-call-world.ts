@@ -4,7 +4,6 @@ import { Draw } from '../mixed-world/draw.ts';
 import { sealOf } from '../mixed-world/mixed-world.ts';
 import { ailments } from './ailments.ts';
 import { CallLedger } from './call-ledger.ts';
-import { currentSide, timeouts, version1Side } from './calling-sides.ts';
 import { CountingCaller } from './counting-caller.ts';
 import { CountingCalls, noCallCounts } from './counting-calls.ts';
 import type { CallCounts, CallMethod } from './counting-calls.ts';
@@ -26,6 +25,7 @@ export interface CallWorldResult {
 
 const pool = 'counters';
 const sessionsOfUser = 2;
+const timeouts = { silenceTimeoutMs: 1_500, connectTimeoutMs: 800 };
 /** Longer than the silence that a caller bears. */
 const slowMs = 2 * timeouts.silenceTimeoutMs;
 /** After the faults, all calls must end in this time: a call that kills its servers needs five, which come back one by one. */
@@ -33,8 +33,8 @@ const settlingMs = 120_000;
 
 /**
  * Servers die, hang, throw, leave, come back and are cut off, while sessions call them. What callers know as done must be what the state says.
- * In every eighth world, everything travels over our own SCTP, and packets get lost. In every fifth, calls have no state. One user speaks
- * version 1 of the format, another has `maxDeliveryAttempts`, and some servers speak version 1, 2 or 3. Each seed also tries one of the {@link ailments}.
+ * In every eighth world, everything travels over our own SCTP, and packets get lost. In every fifth, calls have no state. One user has
+ * `maxDeliveryAttempts`. Each seed also tries one of the {@link ailments}.
  * @throws WorldViolation when a promise is broken
  */
 export function runCallWorld(
@@ -100,11 +100,8 @@ class CallWorld {
         hasStranger: this.#stranger !== undefined,
       };
       const client = newCallClient(user, pool, { ...timeouts, maxDeliveryAttempts });
-      for (let number = 1; number <= sessionsOfUser; number++) {
-        const side =
-          name === 'u1' ? version1Side(user, pool, this.#hasState) : currentSide(client, this.#hasState);
-        this.#sessions.push(new CountingCaller(user, side, number, options));
-      }
+      for (let number = 1; number <= sessionsOfUser; number++)
+        this.#sessions.push(new CountingCaller(user, client, number, options));
     }
   }
 
@@ -195,7 +192,6 @@ class CallWorld {
       service: (context) =>
         new CountingCalls(context, {
           ...{ ledger: this.#ledger, counts: this.#counts, hasState: this.#hasState },
-          version: this.#draw.oneOf(1, 2, 3, 4, 4),
           isNewer: this.#draw.chance(0.5),
           invitesComparison: this.#invitesComparison,
           isFull: name === this.#fullServer,
@@ -215,7 +211,7 @@ class CallWorld {
       const ms = draw.chance(0.02) ? draw.integer(0, 4_000) : draw.integer(0, 20);
       const usual = draw.oneOf<CallMethod>('add', 'add', 'add', 'pay', 'fail', 'get');
       const method = draw.chance(0.001) ? 'kill' : draw.chance(0.01) ? 'count' : usual;
-      if (draw.chance(0.005)) session.side.failover(); // and what is asked now is for the next server
+      if (draw.chance(0.005)) session.failover(); // and what is asked now is for the next server
       session.call(method, ms, draw.chance(0.15) ? draw.exponential(300) : Infinity);
     }
     this.#world.clock.setTimer(draw.exponential(240), () => this.#use(session));

@@ -61,7 +61,6 @@ export function statelessCalls(
       counts: noCallCounts(),
       hasState: false,
       isNewer: false,
-      version: 4,
       invitesComparison,
       isFull: false,
       isBroken: () => false,

@@ -181,7 +181,7 @@ describe('with maxDeliveryAttempts 2', () => {
   });
 });
 
-test('without the option, a quiet subscription ends at its fifth crash, as in 0.7.0', () => {
+test('without the option, a quiet subscription ends at its fifth crash', () => {
   const { call, after } = poolOf({});
   const stream = call('quiet');
   for (let crash = 0; crash < 4; crash++) after(100_000, 'crash');
