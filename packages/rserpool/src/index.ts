@@ -3,7 +3,7 @@ export * from '@rserpool/pool';
 
 // RPC as it was released. New programs import it from `rserpool/rpc`.
 // oxlint-disable-next-line typescript/no-deprecated -- released, so it stays
-export { serve, connect } from './calls/index.ts';
+export { serve } from './calls/index.ts';
 export * from './calls/index.ts';
 export * from './calls/call-types.ts'; // so that applications can add to Call
 export type { CallAttempt } from '@rserpool/call-engine';

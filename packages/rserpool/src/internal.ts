@@ -1,7 +1,9 @@
 // `rserpool/internal`: the plumbing of RPC, for the other packages of this repository. It is not packed, so it may change freely.
 export type { CallingPool } from './calls/client/calling-pool.ts';
-export { clientOf, sessionOf } from './calls/client/connect.ts';
+export { clientOf } from './calls/client/connect.ts';
+export { itemsOf } from './calls/client/item-reader.ts';
 export { callByName, saveParts } from './calls/client/remote-object.ts';
+export { sessionOf } from './calls/client/session-of.ts';
 export { cookieOf } from './calls/client/session-token.ts';
 export { requestType } from './browser/protocol.ts';
 export { ApiError, isUnfinished, withoutAddresses } from './relay/api-error.ts';

@@ -1,7 +1,8 @@
 // `rserpool/testing`: the released entry point for tests. It is frozen; new programs import `rserpool/rpc/testing`.
 import { compatibilityOf, flag } from '@rserpool/pool/internal';
-import { releasedClient } from './calls/client/connect.ts';
-import type { ConnectOptions, Pool } from './calls/client/connect.ts';
+import { connect } from './calls/client/connect.ts';
+import type { Pool } from './calls/client/client-types.ts';
+import type { ConnectOptions } from './calls/client/connect.ts';
 import type { ServeOptions } from './calls/server/serve-options.ts';
 import type { Checked, CheckedOptions, ContextOf } from './calls/server/serve-types.ts';
 import { releasedSetup, startServer } from './calls/server/serve.ts';
@@ -51,8 +52,7 @@ export async function testPool<H extends object, Options = unknown, Schemas = un
         const setup = releasedSetup(pool, { ...defaults, ...given, compatibility, registrars });
         return startServer(pool, handlers, { ...setup, testing });
       },
-      connect: (pool, defaults, registrars) =>
-        releasedClient(pool, { ...defaults, compatibility, ...client, registrars }) as Pool<H>,
+      connect: (pool, defaults, registrars) => connect<H>(pool, { ...defaults, ...client, registrars }),
     },
   );
 }

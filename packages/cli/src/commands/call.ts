@@ -1,4 +1,4 @@
-import { callByName, clientOf, sessionOf } from 'rserpool/internal';
+import { callByName, clientOf, itemsOf, sessionOf } from 'rserpool/internal';
 import { CallError } from 'rserpool/rpc';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
@@ -37,17 +37,23 @@ export const callCommand = defineCommand({
   ],
   async run({ output, log, interruption }, values, [pool = '', method = '', input]) {
     const policies = await loadPolicies(values);
-    const client = clientOf(pool, { log, policies, ...clientOptions(values, 'connects') });
-    const target = sessionOf(client.pool, client.around, undefined);
-    // The library's timeouts do not fit: the default one spares streams, and an explicit one also ends them after the first item.
+    // The library's timeouts do not fit: one that is long enough for a stream would not limit the wait for its first item.
+    const client = clientOf(pool, {
+      log,
+      policies,
+      timeoutMs: Infinity,
+      ...clientOptions(values, 'connects'),
+    });
+    const target = sessionOf(client);
     const timeout = new AbortController();
     const timer = setTimeout(() => {
-      const obstacle = client.pool.obstacleOf({ obstacle: target.session?.obstacle });
+      const obstacle = client.obstacleOf({ obstacle: target.session?.obstacle });
       timeout.abort(new Error(`no answer after ${values.timeout} ms: ${obstacle}`));
     }, values.timeout);
     const signal = AbortSignal.any([interruption.signal, output.closed, timeout.signal]);
     try {
-      for await (const item of callByName(target, method, inputOf(input), { signal })) {
+      const result = await callByName(target, method, inputOf(input), { signal });
+      for await (const item of itemsOf(result)) {
         clearTimeout(timer);
         output.json(item);
       }
@@ -58,7 +64,7 @@ export const callCommand = defineCommand({
       throw new CommandError(ExitCode.failure, `${pool}.${method}: ${message}`, { cause: thrown });
     } finally {
       clearTimeout(timer);
-      await client.pool.close();
+      await client.close();
     }
     return ExitCode.ok;
   },

@@ -22,13 +22,11 @@ export interface PostedCall {
 /** Makes a call for each POST. Sessions travel with the requests, so any gateway can take the next one. */
 export class HttpCalls {
   readonly #options: ConnectOptions;
-  readonly #maxDeliveryAttempts: number | undefined;
   readonly #clients = new Map<string, CallingPool>();
   readonly #pages: PageRelay;
 
   constructor(options: ConnectOptions, memoryBudget: boolean, maxDeliveryAttempts: number | undefined) {
-    this.#options = options;
-    this.#maxDeliveryAttempts = maxDeliveryAttempts;
+    this.#options = { ...options, maxDeliveryAttempts };
     this.#pages = new PageRelay({ memoryBudget });
   }
 
@@ -39,9 +37,7 @@ export class HttpCalls {
     const isOfPage = call.hasEnvelope && request.headers['content-type']?.endsWith(requestType) === true;
     const token = headerOf(request, sessionHeader);
     if (token !== undefined && !call.hasEnvelope) response.setHeader(sessionHeader, token); // a failed call leaves it as it is
-    const client =
-      this.#clients.get(name) ??
-      clientOf(name, this.#options, { user, maxDeliveryAttempts: this.#maxDeliveryAttempts }).pool;
+    const client = this.#clients.get(name) ?? clientOf(name, this.#options, user);
     this.#clients.set(name, client);
     const { survey } = client.client;
     const left = new AbortController();

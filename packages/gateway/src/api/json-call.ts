@@ -8,6 +8,7 @@ import {
   type CallingPool,
   cookieOf,
   isUnfinished,
+  itemsOf,
   saveParts,
   sessionOf,
 } from 'rserpool/internal';
@@ -34,7 +35,7 @@ export async function answerJson(pool: CallingPool, call: JsonCall, response: Se
   // A request without a token cannot be told from its own retry, so its key must not depend on the session that it begins.
   const cookie = cookieOf(token ?? '');
   const gatewayKeyMark = cookie === undefined ? '' : keyMarkOf(cookie);
-  const parts = { ...sessionOf(pool, undefined, { from: token }), gatewayKeyMark };
+  const parts = { ...sessionOf(pool, { from: token }), gatewayKeyMark };
   const failAfterCall = async (thrown: unknown): Promise<never> => {
     const { code, message } = await ApiError.from(thrown, pool.host.log);
     throw new ApiError(502, code, `the call was done, but its state is lost: ${message}`, {
@@ -50,8 +51,7 @@ export async function answerJson(pool: CallingPool, call: JsonCall, response: Se
       response.setHeader('Content-Type', streamType);
       response.setHeader('X-Accel-Buffering', 'no'); // nginx would collect the items
       response.removeHeader(sessionHeader); // the stream may change the state, so the token comes last
-      const items = isStream(result) ? result : [result].filter((item) => item !== undefined);
-      for await (const item of items) {
+      for await (const item of itemsOf(result)) {
         if (!response.write(jsonLine({ item: item ?? null }))) await drained(response, signal);
       }
       response.end(jsonLine({ end: true, session: await save() }));

@@ -1,7 +1,7 @@
 import { encodeValue, losslessCodec } from '@rserpool/call-engine';
 import type { EncodedValue, ValueCodec } from '@rserpool/call-engine';
 import type { CallError } from './call-error.ts';
-import type { CallOptions } from './call-types.ts';
+import type { CallOptions } from './client/call-options.ts';
 import { checkCallOptions } from './client/call-options.ts';
 import type { CallMember } from './server/call-members.ts';
 import type { RunStyle } from './server/handler-run.ts';

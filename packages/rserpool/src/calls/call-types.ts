@@ -1,4 +1,4 @@
-import type { LaterCallMembers, NamedContext, PromisedStream } from '../compatibility/hand-made-types.ts';
+import type { LaterCallMembers, NamedContext } from '../compatibility/hand-made-types.ts';
 
 /* eslint-disable @typescript-eslint/ban-ts-comment -- a program that declares its own `identity` causes further errors */
 /**
@@ -63,50 +63,3 @@ export interface Call<Context = unknown, Named extends object = NamedContext<Con
    */
   readonly meta: Readonly<Record<string, string>>;
 }
-
-/** Options of a call. */
-export interface CallOptions {
-  /**
-   * The time limit for the whole call, after which it fails with 'timeout'. Default: the `timeoutMs` of `connect`, which restarts with
-   * each uploaded part and each recorded step; a stream has no limit.
-   */
-  readonly timeoutMs?: number | undefined;
-  /** Aborts the call, which then fails with 'aborted'. Default: none. */
-  readonly signal?: AbortSignal | undefined;
-  /**
-   * For a call that a handler makes: its `step`, or its `call` if it has no steps.
-   * The inner call then has the same idempotency key in each run of the handler,
-   * and shares its deadline and cancellation. Default: none.
-   */
-  readonly parent?: Call | undefined;
-  /**
-   * An idempotency key of your choice, such as the number of an order. Calls with the same `key`, pool, method and input get the same
-   * `call.key` at the server. Default: the library makes an idempotency key that stays the same across failovers.
-   */
-  readonly key?: string | undefined;
-  /** Metadata that hooks and the handler get as `call.meta`, such as an access token. Default: none. */
-  readonly meta?: Readonly<Record<string, string>> | undefined;
-}
-
-/** The methods of an object or of a class's instances, as callers see them. */
-export type Methods<H> = {
-  readonly [K in keyof H as H[K] extends AnyFunction ? K : never]: CallerMethod<H[K]>;
-};
-
-type AnyFunction = (...args: never) => unknown;
-type CallerMethod<F> = F extends (...args: infer A) => infer R
-  ? { plain: Caller<A, R>; [other: number]: PromisedStream<Parameters<Caller<A, R>>, Awaited<R>> }[Style<R>]
-  : never;
-type Caller<A extends unknown[], R> = A extends []
-  ? (input?: undefined, options?: CallOptions) => Answer<R>
-  : undefined extends A[0]
-    ? (input?: A[0], options?: CallOptions) => Answer<R>
-    : (input: A[0], options?: CallOptions) => Answer<R>;
-/** Promises of `any` and `never` pass for a promise of anything, also of a symbol. */
-type Style<R> = [R] extends [PromiseLike<AsyncIterable<unknown>>]
-  ? [R] extends [PromiseLike<symbol>]
-    ? 'plain'
-    : // eslint-disable-next-line @typescript-eslint/no-explicit-any -- while R is generic the compiler ignores such a branch, so the method counts as plain
-      any
-  : 'plain';
-type Answer<R> = R extends AsyncIterable<infer T> ? AsyncIterable<T> : Promise<Awaited<R>>;

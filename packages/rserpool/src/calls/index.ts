@@ -1,19 +1,7 @@
 export { CallError } from './call-error.ts';
 export * from './call-types.ts'; // so that applications can add to Call
-// oxlint-disable-next-line typescript/no-deprecated -- released, so it stays
-export { connect } from './client/connect.ts';
-export type {
-  Closable,
-  ConnectOptions,
-  Pool,
-  ResumeOptions,
-  Savable,
-  SaveOptions,
-  Sessions,
-} from './client/connect.ts';
 export type { Inputs, SchemaIssue, SchemaResult, StandardSchema } from './server/contracts.ts';
 export type { ClientCall, ClientCallEvents, ClientHook, ItemMapper, ServerHook } from './hooks.ts';
-export { saveSession } from './client/remote-object.ts';
 export type {
   Step,
   StepFunction,

@@ -4,7 +4,7 @@ import { Registrar } from '@rserpool/pool';
 import type { PoolElement } from '@rserpool/pool';
 import type { OrUndefined } from '@rserpool/pool/internal';
 import { AsyncContext } from '@rserpool/transport';
-import type { Closable } from './client/connect.ts';
+import type { Closable } from './client/client-types.ts';
 import type { ServeOptions } from './server/serve-options.ts';
 
 /** The members that `testPool` adds to its client. */

@@ -1,14 +1,7 @@
 import { withLosses } from '@rserpool/call-engine';
 import { redactCredentials } from '@rserpool/core';
 import type { Log } from '@rserpool/pool';
-import {
-  CallError,
-  isChosenFailure,
-  messageOf,
-  originOf,
-  resumeAdvice,
-  setServersLost,
-} from '../calls/call-error.ts';
+import { CallError, isChosenFailure, messageOf, originOf, setServersLost } from '../calls/call-error.ts';
 
 /** An error response of a gateway or a `handler`. */
 export class ApiError extends Error {
@@ -52,12 +45,21 @@ export function isUnfinished(thrown: unknown): boolean {
   return thrown instanceof CallError && thrown.code === 'unfinished' && 'method' in Object(thrown.data);
 }
 
+/** Whose log has the text of an exception: a gateway's, or that of the server which runs a `handler`. */
+export type Logger = 'gateway' | 'server';
+
+const resumeAdvice: Readonly<Record<Logger, string>> = {
+  server: 'repeat it to resume it',
+  // Behind a gateway, a server of 0.8.0 may have begun the steps without a session or a key.
+  gateway:
+    "repeat it in its session or with its 'key' to resume it; if it had neither, a repeat runs every step again",
+};
+
 /** What an HTTP caller may know of an error. The log gets the rest. */
 export function shownOf(
   thrown: unknown,
   log: Log,
-  logger = 'gateway',
-  advice = resumeAdvice,
+  logger: Logger = 'gateway',
 ): { code: string; message: string; data?: unknown } {
   const error = thrown instanceof CallError ? thrown : undefined;
   if (
@@ -77,18 +79,18 @@ export function shownOf(
     code,
     message:
       error !== undefined && isUnfinished(error)
-        ? unfinishedMessage(error, logger, advice)
+        ? unfinishedMessage(error, logger)
         : `the call ${code === 'reconciliation-required' ? 'may be partly done, and cannot continue' : 'has failed'}: the ${logger}'s log says why`,
     ...(isUnfinished(error) && { data: error?.data }),
   };
 }
 
-function unfinishedMessage({ message, data }: CallError, logger: string, advice: string): string {
+function unfinishedMessage({ message, data }: CallError, logger: Logger): string {
   const { method } = data as { method: string };
   // Only the server's message tells a blocked call from the one that blocks it.
   return message.startsWith("the session's call of ")
     ? `this call is blocked, because the session's earlier call of '${method}' is unfinished. Wait for that call, resume it or abandon it.`
-    : `the call of '${method}' is unfinished (once the cause is resolved, ${advice}): the ${logger}'s log says why`;
+    : `the call of '${method}' is unfinished (once the cause is resolved, ${resumeAdvice[logger]}): the ${logger}'s log says why`;
 }
 
 /** For a caller who may not list servers. The gateway's own client names them, and its registrars, when it cannot reach them. */

@@ -6,6 +6,7 @@ import {
   isAtPaidCheckpoint,
   joinResume,
   keyMarkOf,
+  plainCodec,
   renewalOf,
   repeatsEffects,
   splitResume,
@@ -30,9 +31,11 @@ import type { Frame, Update } from '../browser/frames.ts';
 import { CallError, originOf } from '../calls/call-error.ts';
 import { wireKeyOf } from '../calls/client/call-request.ts';
 import type { CallingPool } from '../calls/client/calling-pool.ts';
+import { rejectionOfSave } from '../calls/client/save-options.ts';
 import { readToken, textOf, tokenOf } from '../calls/client/session-token.ts';
 import { digest } from '../calls/server/state-keys.ts';
 import { shownOf, withoutAddresses } from './api-error.ts';
+import type { Logger } from './api-error.ts';
 import type { Caller } from './callers.ts';
 import { FrameWriter } from './frame-writer.ts';
 import type { FrameSource, Respond } from './frame-writer.ts';
@@ -43,17 +46,15 @@ import type { PausePolicy } from './pause-policy.ts';
 const minKeptBytes = 2_048;
 /** Behind a page's token, one for each call that has used up its key and got no token: only a call that succeeds makes a token younger. */
 const spentMark = '~';
-const needsHistories =
-  "a gateway with compatibility '0.2' cannot serve browser clients, because their retries would get different idempotency keys. Remove that option.";
 const malformedToken =
   "the session token is malformed. Pass the unchanged result of 'save()', or start a new session.";
 const connectionAdvice =
   ' If one page makes more than six calls at once over HTTP/1.1, use HTTP/2 or make fewer calls instead: its queued calls take the connections that its calls with steps need to continue.';
 const start: PagePosition = { attempts: 0, items: 0, hasCheckpoint: false };
 
-export interface RelayedPool extends Pick<CallingPool, 'name' | 'host' | 'rules' | 'client' | 'onSaved'> {
+export interface RelayedPool extends Pick<CallingPool, 'name' | 'host' | 'client' | 'onSaved'> {
   /** Whose log has the text of an exception. Default: the gateway's. */
-  readonly logger?: string;
+  readonly logger?: Logger;
 }
 
 interface RunParts {
@@ -131,9 +132,7 @@ export class RelayedCall implements CallObserver, FrameSource {
     // Before the call: a browser that has had a head does not repeat the request by itself.
     this.writer = new FrameWriter(this, respond, newTicket);
     const notDone = attempts > 0 ? undefined : false;
-    if (pool.rules.maxVersion !== undefined)
-      this.#fail({ code: 'invalid-argument', message: needsHistories }, notDone);
-    else if (token === '') this.#session?.call({ method, isSave: true }, this);
+    if (token === '') this.#session?.call({ method, isSave: true }, this);
     else if (token !== undefined && from === undefined)
       this.#fail({ code: callFailures.stateRefused, message: malformedToken }, notDone);
     else if (from?.journal !== undefined && request.run === undefined) this.#refuseSteps();
@@ -263,7 +262,7 @@ export class RelayedCall implements CallObserver, FrameSource {
       if (this.#position.leftAt === undefined || this.#hasLeft) this.#addValue('result', outcome.result, {});
       else this.#fail(diverged(this.#method, this.#position.items + 1), undefined);
     } else if (this.#from !== undefined && this.#pending !== undefined && this.#isOurSave(outcome.failure)) {
-      const rejection = this.#pool.rules.rejectionOfSave(this.#pending.order.input);
+      const rejection = rejectionOfSave(this.#pending.order.input);
       if (rejection !== undefined) return this.#fail({ code: 'invalid-argument', message: rejection }, false);
       if (renewalOf(this.#pending.order.input) !== undefined) {
         const order = { ...this.#pending.order, isSave: true, key: undefined };
@@ -305,7 +304,7 @@ export class RelayedCall implements CallObserver, FrameSource {
 
   #orderOf(caller: Caller): CallOrder {
     const { id, takeInput, key = '', leftMs, firm, journal, leaves, interrupted } = this.#request;
-    const { name, host, rules } = this.#pool;
+    const { name, host } = this.#pool;
     const from = this.#from;
     const mark = from && keyMarkOf(from.cookie);
     const resume = joinResume({ rest: this.#position.resume, prefixes: this.#prefixes });
@@ -316,7 +315,7 @@ export class RelayedCall implements CallObserver, FrameSource {
     return {
       method: this.#method,
       isByName: true,
-      input: rules.codec.encode(takeInput(), 'input'),
+      input: plainCodec.encode(takeInput(), 'input'),
       meta: caller.meta,
       key: wireKey,
       deadlineMs: host.nowMs() + (leftMs ?? Infinity),
@@ -371,7 +370,7 @@ export class RelayedCall implements CallObserver, FrameSource {
 
   #addValue(name: 'item' | 'result', value: unknown, more: Update): void {
     try {
-      const text = textOfValue(this.#pool.rules.receive(value, name), name);
+      const text = textOfValue(value, name);
       // A stream that has changed nothing need not run again for the sake of a younger token.
       this.#add({ ...more, ...(name === 'result' && this.#commit(!this.#isStream)), [name]: text });
     } catch (thrown) {
@@ -384,12 +383,7 @@ export class RelayedCall implements CallObserver, FrameSource {
     const call = { target: { pool: this.#pool }, method: this.#method, serversLost: this.#losses?.total };
     const error = CallError.from(failure, done, call);
     const { code, message, data } = this.context.run(() =>
-      shownOf(
-        withoutAddresses(error),
-        this.#pool.host.log,
-        this.#pool.logger,
-        this.#pool.rules.steps.resumeAdvice,
-      ),
+      shownOf(withoutAddresses(error), this.#pool.host.log, this.#pool.logger),
     );
     const advice = code === callFailures.overloaded && originOf(error) === 'client' ? connectionAdvice : '';
     this.#add({

@@ -39,7 +39,7 @@ export function routeOf(
     sealing: service.newState && keys,
   });
   return webRoute({
-    pool: { name, host, client, rules, logger: 'server', onSaved: () => undefined },
+    pool: { name, host, client, logger: 'server', onSaved: () => undefined },
     callers: callersOf(options, service, log),
     origins: origins.map(readOrigin),
     hasOwners: service.hasOwners,

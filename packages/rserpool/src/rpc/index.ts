@@ -4,7 +4,13 @@ export type { Log } from '@rserpool/pool';
 export type { CallAttempt } from '@rserpool/call-engine';
 
 export * from '../calls/call-types.ts'; // so that applications can add to Call
-export type { Closable, ResumeOptions, Savable, SaveOptions } from '../calls/client/connect.ts';
+export type { CallOptions } from '../calls/client/call-options.ts';
+export type { Closable, Methods, Pool, Savable, Sessions } from '../calls/client/client-types.ts';
+export { connect } from '../calls/client/connect.ts';
+export type { ConnectOptions } from '../calls/client/connect.ts';
+export { saveSession } from '../calls/client/remote-object.ts';
+export type { SaveOptions } from '../calls/client/save-options.ts';
+export type { ResumeOptions } from '../calls/client/session-of.ts';
 export type { ClientCall, ClientCallEvents, ClientHook, ItemMapper, ServerHook } from '../calls/hooks.ts';
 export type { Inputs, SchemaIssue, SchemaResult, StandardSchema } from '../calls/server/contracts.ts';
 export type {
@@ -25,9 +31,6 @@ export type {
 
 export { CallError } from './call-error.ts';
 export type { CallErrorHasNoSubclasses_UseCodeAndData } from './call-error.ts';
-export type { CallOptions, Methods, Pool, Sessions } from './client-types.ts';
-export { connect, saveSession } from './connect.ts';
-export type { ConnectOptions } from './connect.ts';
 export { liveStream } from '../calls/server/live-stream.ts';
 export type { WithoutDroppedOptions } from '../calls/entry-options.ts';
 export { serve } from './serve.ts';

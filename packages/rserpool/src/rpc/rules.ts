@@ -6,7 +6,6 @@ import { refuseEnd, refusingEnds } from '../calls/hooks.ts';
 import type { HookGuard } from '../calls/hooks.ts';
 import { checkStateClass } from '../calls/server/state-class.ts';
 import { checkedHook } from '../calls/checked-hook.ts';
-import { checkCallOptions, rejectionOfSave } from './options.ts';
 import { rejectionOfErrorData, stepRules } from './step-rules.ts';
 
 const hookGuard: HookGuard = {
@@ -30,8 +29,6 @@ export const rpcRules: CallRules = {
   allowsIteratingResults: false,
   rejectionOfErrorData,
   checkClass: (Session, maxStateBytes) => checkStateClass(Session, maxStateBytes, plainCodec),
-  rejectionOfSave,
-  checkCallOptions,
   newGuard: () => hookGuard,
   allowsSessionsOfObjects: false,
   allowsKeylessLoopback: false,

@@ -11,9 +11,9 @@ import type {
 import { startServer } from '../calls/server/serve.ts';
 import { startTestPool } from '../calls/test-pool.ts';
 import type { TestControls } from '../calls/test-pool.ts';
-import type { Pool } from './client-types.ts';
-import { connect } from './connect.ts';
-import type { ConnectOptions } from './connect.ts';
+import type { Pool } from '../calls/client/client-types.ts';
+import { connect } from '../calls/client/connect.ts';
+import type { ConnectOptions } from '../calls/client/connect.ts';
 import { checkEntryOptions } from '../calls/entry-options.ts';
 import type { WithoutDroppedOptions } from '../calls/entry-options.ts';
 import { serveChecks, setupOf } from './serve.ts';

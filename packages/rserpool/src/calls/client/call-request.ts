@@ -1,6 +1,7 @@
-import type { CallSession, EncodedValue, KeyOrder } from '@rserpool/call-engine';
+import { plainCodec } from '@rserpool/call-engine';
+import type { CallSession, EncodedValue } from '@rserpool/call-engine';
 import { performance } from '@rserpool/transport';
-import type { CallOptions } from '../call-types.ts';
+import type { CallOptions } from './call-options.ts';
 import type { CallingPool } from './calling-pool.ts';
 import { ItemReader } from './item-reader.ts';
 import type { OutgoingCall } from './outgoing-call.ts';
@@ -21,21 +22,15 @@ export interface CallTarget {
   readonly gatewayKeyMark?: string;
 }
 
-/** The options of a call in any entry point. */
-export interface RequestOptions extends CallOptions {
-  readonly maxDeliveryAttempts?: number | undefined;
-}
-
 /** A call as the application has made it, copied at that moment. A hook may try it more than once. */
 export class CallRequest {
   readonly target: CallTarget;
   readonly method: string;
-  readonly options: RequestOptions;
+  readonly options: CallOptions;
   readonly input: EncodedValue;
   readonly upload: Upload | undefined;
   readonly parent: ParentCall | undefined;
   readonly key: string | undefined;
-  readonly keyOrder: KeyOrder | undefined;
   readonly reader: ItemReader;
   /** It saves the session, whatever methods the servers have. */
   isSave = false;
@@ -43,29 +38,26 @@ export class CallRequest {
   lastBegun: OutgoingCall | undefined;
   /** A try has failed after it started a step, and no other has finished the steps since. */
   isUnfinished = false;
-  /** When all its tries together time out, as `performance.now()` counts. Infinity if each try starts its own timeout. */
+  /** When all its tries together time out, as `performance.now()` counts. Infinity without hooks, or without `timeoutMs`. */
   deadlineMs = Infinity;
 
   /** @throws TransportError for an input that cannot travel */
-  constructor(target: CallTarget, method: string, input: unknown, options: RequestOptions) {
+  constructor(target: CallTarget, method: string, input: unknown, options: CallOptions) {
     this.target = target;
     this.method = method;
     this.options = options;
-    this.reader = new ItemReader(target.pool.rules.allowsIteratingResults ? undefined : this);
-    this.upload = Upload.of(input, target.pool.rules);
-    this.input = target.pool.rules.codec.encode(
-      this.upload === undefined ? input : this.upload.rest,
-      'input',
-    );
+    this.reader = new ItemReader(this);
+    this.upload = Upload.of(input);
+    this.input = plainCodec.encode(this.upload === undefined ? input : this.upload.rest, 'input');
     this.parent = isParentCall(options.parent) ? options.parent : undefined;
     const pool = target.pool.name;
-    // Also beside a given key: a parent whose key was read is known to have effects outside of its state.
-    const inherited = this.parent?.keyOfInner(pool, method, this.input, options.key !== undefined);
-    const key = options.key ?? inherited;
-    this.key =
-      key && wireKeyOf(pool, key, options.key === undefined ? this.parent?.keyMark : target.gatewayKeyMark);
-    this.keyOrder =
-      this.parent && (this.parent.innerOrder?.(options.key !== undefined, this.input) ?? 'kept');
+    if (options.key !== undefined) this.key = wireKeyOf(pool, options.key, target.gatewayKeyMark);
+    else if (this.parent !== undefined)
+      this.key = wireKeyOf(
+        pool,
+        this.parent.keyOfInner(pool, method, this.input, false),
+        this.parent.keyMark,
+      );
   }
 
   /** The servers that its tries have lost. Each try continues the count of the one before it. */

@@ -17,7 +17,7 @@ import type { AsyncContext } from '@rserpool/transport';
 import { poolHandle } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
 import { originOf } from '../call-origin.ts';
-import type { CallRules } from '../call-rules.ts';
+import type { ClientHook } from '../hooks.ts';
 import { addClient, removeClient } from '../hot-reload.ts';
 
 export interface CallingPoolOptions {
@@ -27,7 +27,9 @@ export interface CallingPoolOptions {
   readonly onFailover: ((event: FailoverCompleted) => void) | undefined;
   readonly user: Given<PoolUserOptions>;
   readonly sharedUser: PoolUser | undefined;
-  readonly rules: CallRules;
+  /** Servers of an object reject the client's sessions, which would all share that object. */
+  readonly needsState: boolean;
+  readonly hooks: readonly ClientHook[] | undefined;
   /** The async context of the sockets and timers that all calls share. */
   readonly background: AsyncContext;
 }
@@ -45,7 +47,8 @@ const explainAfterMs = 1_500;
 export class CallingPool implements ElementSelector {
   readonly name: string;
   readonly timeoutMs: number;
-  readonly rules: CallRules;
+  /** The option `around`, with the outermost hook first. */
+  readonly hooks: readonly ClientHook[] | undefined;
   readonly host: NodeHost;
   /** For the timeouts of calls. Unlike the host's, they can be refreshed. A simulated world brings its own. */
   readonly timers = { setTimeout, clearTimeout, setImmediate };
@@ -68,11 +71,11 @@ export class CallingPool implements ElementSelector {
   readonly #unsubscribe: (() => void) | undefined;
 
   constructor(name: string, options: CallingPoolOptions) {
-    const { timeoutMs, silenceTimeoutMs, onFailover, user, sharedUser, rules, background } = options;
+    const { timeoutMs, silenceTimeoutMs, onFailover, user, sharedUser, background } = options;
     const log = guardedLog(user.log ?? consoleLog);
     this.name = name;
     this.timeoutMs = timeoutMs;
-    this.rules = rules;
+    this.hooks = options.hooks;
     this.#background = background;
     this.host = background.run(() => new NodeHost(log));
     this.#newUser = () => background.run(() => new PoolUser({ defaultStaleCacheMs, ...user, log }));
@@ -90,9 +93,7 @@ export class CallingPool implements ElementSelector {
       },
       silenceTimeoutMs,
       maxDeliveryAttempts: options.maxDeliveryAttempts,
-      maxVersion: rules.maxVersion,
-      holdsIdleSessions: rules.holdsIdleSessions,
-      needsState: !rules.allowsSessionsOfObjects,
+      needsState: options.needsState,
       wantsWholeCookies: sharedUser !== undefined,
       onFailover: onFailover && guarded('onFailover', onFailover, log),
       ...pick(user, ['profile']),
@@ -154,7 +155,7 @@ export class CallingPool implements ElementSelector {
     return session.obstacle ?? `${event}: ${text}`;
   }
 
-  /** Without a key a pool is safe on loopback, but its tokens may leave the machine. */
+  /** A server of 0.8.0 can run without a key. That is safe on loopback, but its tokens may leave the machine. */
   onSaved({ sealedBy }: CallSession): void {
     if (sealedBy !== noKey || this.#hasWarnedOfKey) return;
     this.#hasWarnedOfKey = true;

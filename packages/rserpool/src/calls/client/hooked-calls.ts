@@ -1,9 +1,9 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { deferred } from '@rserpool/pool/internal';
-import { clearTimeout, setTimeout } from '@rserpool/transport';
+import type { ClientHook } from '../hooks.ts';
 import type { CallRequest } from './call-request.ts';
 import { CallTries } from './call-tries.ts';
-import type { HookChain } from './hook-chain.ts';
+import { runHooks } from './hook-chain.ts';
 
 /** The turn of the call whose hook is running. */
 interface Turn {
@@ -29,16 +29,15 @@ export function outsideHooks<Result>(work: () => Result): Result {
  * again. So a call of a session is sent only when the hooks of those before it have ended.
  */
 export class HookedCalls {
-  readonly #around: HookChain;
+  readonly #hooks: readonly ClientHook[];
   readonly #queue: Queue = { last: undefined };
 
-  constructor(around: HookChain) {
-    this.#around = around;
+  constructor(hooks: readonly ClientHook[]) {
+    this.#hooks = hooks;
   }
 
   make(request: CallRequest): Promise<unknown> {
-    const { session, pool } = request.target;
-    if (session === undefined || !pool.rules.queuesHookedCalls) return this.#run(request, undefined);
+    if (request.target.session === undefined) return this.#run(request, undefined);
     const outer = turns.getStore();
     const queue = outer?.calls === this && !outer.isOver ? outer.inner : this.#queue;
     const before = queue.last;
@@ -65,31 +64,6 @@ export class HookedCalls {
       request.target.session !== undefined &&
       methods !== undefined &&
       !hasOwnSave;
-    const result = new Promise((resolve) =>
-      resolve(request.isSave || isOurs ? tries.start() : this.#around(tries)),
-    );
-    result.catch(() => tries.onHooksFailed());
-    if (request.reader.call === undefined && tries.limit === undefined) warnIfStalled(request, result);
-    return result;
+    return request.isSave || isOurs ? tries.start().result : runHooks(this.#hooks, tries);
   }
-}
-
-const minStallMs = 1_000;
-const maxStallMs = 10_000;
-const warnedPools = new WeakSet<object>();
-
-/** Warns once per client of a hook that does not call `next`. Failing the call would break hooks that queue calls or return a fallback. */
-function warnIfStalled(
-  { target: { pool }, method, options, reader }: CallRequest,
-  result: Promise<unknown>,
-): void {
-  const waitMs = Math.min(maxStallMs, Math.max(minStallMs, options.timeoutMs ?? pool.timeoutMs));
-  const timer = setTimeout(() => {
-    if (reader.call !== undefined || warnedPools.has(pool)) return;
-    warnedPools.add(pool);
-    const text = `${method}: an 'around' hook has not called 'next' after ${waitMs} ms. Timeouts, signals and close() do not interrupt a hook, so give what it awaits its own timeout.`;
-    pool.host.log('warn', 'client hook is waiting', { text, pool: pool.name });
-  }, waitMs).unref();
-  const stop = (): void => clearTimeout(timer);
-  result.then(stop, stop);
 }

@@ -1,8 +1,9 @@
 import { callFailures } from '@rserpool/call-engine';
-import { warnOnce } from '@rserpool/pool/internal';
+import { ErrorCode } from '@rserpool/pool';
 import { IncomingQueue } from '@rserpool/transport';
 import { notAStream } from '../../browser/protocol.ts';
 import { CallError, errorOfCall, retraced } from '../call-error.ts';
+import { isStream } from '../hooks.ts';
 import type { CallRequest } from './call-request.ts';
 import type { OutgoingCall } from './outgoing-call.ts';
 
@@ -17,34 +18,37 @@ export function itemQueue(): ItemQueue {
   return new IncomingQueue({ costOf: () => 0, highWater: 1, flow });
 }
 
+/** For commands that print any answer: the items of a stream, or else the result as the only item, if there is one. @internal */
+export function itemsOf(result: unknown): AsyncIterable<unknown> | unknown[] {
+  if (isStream(result)) return result;
+  return result === undefined ? [] : [result];
+}
+
+type NamedCall = Pick<CallRequest, 'target' | 'method'>;
+
 /** Hands the items of a stream to the application. */
 export class ItemReader {
-  /** The try that feeds the stream, or else the last one. */
+  /** The last try. Only it feeds the stream. */
   call: OutgoingCall | undefined;
   isIterated = false;
   /** A server has said that the call is a stream. */
   isStream = false;
   /** The application has left its loop. */
   hasLeft = false;
-  /** The stream has ended with an error, so nothing reads the items of further tries. */
-  hasFailed = false;
   /** Its steps end behind the items that were read, so it gets none of those that have arrived ahead. */
   isCutShort = false;
   /** The call has turned out to be a stream. */
   onStream: (() => void) | undefined;
-  /** With `strictHooks`, replaces the result of the hooks. It rejects unless the stream is complete. */
-  verifyEnd: (() => Promise<unknown>) | undefined;
   /** Items that the application has asked for. */
   asked = 0;
-  readonly #streamOnly: CallRequest | undefined;
+  readonly #request: NamedCall;
   #queue: ItemQueue | undefined;
   #iterator: AsyncIterator<unknown> | undefined;
   #giveStream: (() => void) | undefined;
   #end: Promise<unknown> | undefined;
 
-  /** @param streamOnly the call, if a loop over it must fail unless it is a stream. Otherwise its result is the last item. */
-  constructor(streamOnly?: CallRequest) {
-    this.#streamOnly = streamOnly;
+  constructor(request: NamedCall) {
+    this.#request = request;
   }
 
   push(value: unknown): void {
@@ -85,68 +89,22 @@ export class ItemReader {
     return answer;
   }
 
-  /** Resolves when no more items will arrive, with a last one if there is any. It must watch the hooks from the stream's start. */
+  /**
+   * Resolves when no more items will arrive, with the server's result. It rejects unless the stream is complete, whatever the hooks have
+   * returned.
+   */
   #endOf(result: Promise<unknown>): Promise<unknown> {
     return (this.#end ??= result.then(
-      (value) => this.verifyEnd?.() ?? this.#lastItemOf(value),
-      (thrown: unknown) => this.#fail(thrown),
+      () => this.call?.result ?? Promise.reject(skippedStreamError(this.#request)),
     ));
   }
 
-  #fail(thrown: unknown): never {
-    this.hasFailed = true;
-    this.call?.onReaderFailed();
-    throw thrown;
-  }
-
-  /** @param value what the hooks have returned, or without hooks the server's result */
-  async #lastItemOf(value: unknown): Promise<unknown> {
-    const { call } = this;
-    if (call === undefined) {
-      if (value === undefined)
-        warnOnce(
-          "a client's 'around' hook has returned nothing without calling 'next', so the stream is empty. Exclude streams from a hook that caches or deduplicates calls.",
-          'Warning',
-        );
-      return value;
-    }
-    // A hook may return without waiting for its try, whose items are still to come.
-    if (!call.isSettled && !this.isStream && value === undefined) return this.#lastItemOf(await call.result);
-    // Released programs may end their streams in these ways on purpose, so neither can be an error.
-    try {
-      const served = call.isSettled ? await call.result : undefined;
-      if (this.isStream && served === undefined && value !== undefined)
-        warnOnce(
-          "a client's 'around' hook has returned its own value, which ends the stream and becomes its last item. To leave a stream unchanged, return the result of 'next'.",
-          'Warning',
-        );
-      else if (this.isStream && call.isRunning)
-        warnOnce(
-          "a client's 'around' hook has returned before its stream was complete, so its reader cannot tell that items are missing. Return the result of 'next'.",
-          'Warning',
-        );
-      return value;
-    } catch {
-      if (!this.hasLeft)
-        warnOnce(
-          "a client's 'around' hook has caught the error of a stream, so its reader cannot tell that items are missing. Rethrow the error.",
-          'Warning',
-        );
-      return value;
-    }
-  }
-
-  /** The items of a stream; for other methods the result. */
   #iterate(result: Promise<unknown>): AsyncIterator<unknown, undefined> {
     const queue = (this.#queue ??= itemQueue());
     const fail = (error: unknown): void =>
       queue.end(error instanceof Error ? error : new Error(String(error)));
-    const end = (value: unknown): void => {
-      const request = this.#streamOnly;
-      if (value !== undefined && request !== undefined) return fail(notAStreamError(request));
-      if (value !== undefined) queue.push({ value });
-      queue.end();
-    };
+    const end = (value: unknown): void =>
+      queue.end(value === undefined ? undefined : notAStreamError(this.#request));
     this.#endOf(result).then(end, fail);
     this.isIterated = true;
     this.call?.onAsked();
@@ -172,7 +130,12 @@ export class ItemReader {
   }
 }
 
-function notAStreamError(request: CallRequest): CallError {
+function skippedStreamError(request: NamedCall): CallError {
+  const message = `${request.method}: an 'around' hook has returned before the stream was requested. Exclude streams from a hook that caches or deduplicates calls.`;
+  return errorOfCall(request, new CallError(ErrorCode.aborted, message));
+}
+
+function notAStreamError(request: NamedCall): CallError {
   const done = Promise.resolve(true);
   return errorOfCall(
     request,

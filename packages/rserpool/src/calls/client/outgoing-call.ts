@@ -10,6 +10,7 @@ import { AsyncContext, performance } from '@rserpool/transport';
 import { CallError, errorOfCall, markUnfinished, messageOf } from '../call-error.ts';
 import type { CallRequest } from './call-request.ts';
 import type { ClientCall } from '../hooks.ts';
+import { rejectionOfSave } from './save-options.ts';
 import { tokenOf } from './session-token.ts';
 
 export const longestTimerMs = 0x7fffffff; // 24 days; setTimeout fires at once beyond it
@@ -31,14 +32,11 @@ export class OutgoingCall implements CallObserver {
   #listeners: Disposable[] | undefined;
   #pending: PendingCall | undefined;
   #isSettled = false;
-  #hasStreamed = false;
   /** The reader has left a stream with steps, which still has to end. This is its error then. */
   #departure: CallError | undefined;
   /** It may come long after the application has got an error. */
   #outcome: CallOutcome | undefined;
   #ended: Deferred<CallOutcome> | undefined;
-  /** Earlier tries that were still open when a hook made this one. Cleared once this one feeds the reader. */
-  #overlapped: OutgoingCall[] | undefined;
 
   constructor(request: CallRequest, hooked?: ClientCall) {
     const { options, parent, target, reader, leftMs } = request;
@@ -51,33 +49,21 @@ export class OutgoingCall implements CallObserver {
     this.#isDeadlineExplicit = options.timeoutMs !== undefined || leftMs < Infinity;
     this.#deadlineMs =
       this.#isDeadlineExplicit || request.upload === undefined ? performance.now() + timeoutMs : Infinity;
-    this.#overlapped = reader.call?.openTries();
     reader.call = this;
-    parent?.countInner(1);
-    parent?.countInnerEffects?.(1);
     this.#startTimer(timeoutMs);
     if (leftMs === 0) this.#timeOut(0);
     if (options.signal !== undefined) this.#obey(options.signal);
-    if (parent !== undefined) this.#obey(parent.innerSignal ?? parent.signal);
+    if (parent !== undefined) this.#obey(parent.innerSignal);
     if (reader.hasLeft) void this.leave();
-    if (reader.hasFailed) this.onReaderFailed();
   }
 
   get result(): Promise<unknown> {
     return this.#result.promise;
   }
 
-  get isSettled(): boolean {
-    return this.#isSettled;
-  }
-
   /** It is known what has become of the call. */
   get hasEnded(): boolean {
     return this.#outcome !== undefined;
-  }
-
-  get isRunning(): boolean {
-    return this.#pending !== undefined && !this.#isSettled;
   }
 
   /** The server has completed it without being cancelled. */
@@ -86,7 +72,7 @@ export class OutgoingCall implements CallObserver {
   }
 
   /** Its server reported it as not done, but the cancellation may have made the handler throw after a side effect, as in an aborted `fetch`. */
-  get threwAfterCancel(): boolean {
+  get #threwAfterCancel(): boolean {
     if (this.#pending?.isCancelled !== true || this.#outcome === undefined || !('failure' in this.#outcome))
       return false;
     const { isReply, done, code } = this.#outcome.failure;
@@ -122,9 +108,9 @@ export class OutgoingCall implements CallObserver {
   }
 
   /** @param earlier the try before this one @returns false if it has been given up already */
-  begin(earlier?: OutgoingCall, countsEarlierTry = false): boolean {
+  begin(earlier?: OutgoingCall): boolean {
     if (this.#isSettled) return false;
-    const { target, method, isSave, input, options, key, keyOrder, upload, reader } = this.#request;
+    const { target, method, isSave, input, options, key, upload, reader } = this.#request;
     const order = {
       method,
       isSave,
@@ -132,13 +118,12 @@ export class OutgoingCall implements CallObserver {
       input,
       meta: this.#hooked?.meta ?? options.meta,
       key,
-      keyOrder,
       deadlineMs: this.#deadlineMs,
       isDeadlineExplicit: this.#isDeadlineExplicit,
       hasSignal: options.signal !== undefined && target.gatewayKeyMark === undefined,
       maxDeliveryAttempts: options.maxDeliveryAttempts,
       upload: upload?.property,
-      countsEarlierTry,
+      countsEarlierTry: earlier !== undefined && earlier.#threwAfterCancel,
     };
     this.#pending = (target.session ?? target.pool.client).call(order, this, earlier && earlier.#pending);
     if (reader.isIterated) this.onAsked();
@@ -162,18 +147,10 @@ export class OutgoingCall implements CallObserver {
     reader.onStream?.();
   }
 
-  /** Stops a hook's leftover retry of a stream with steps, which would keep the application from resuming the call. */
-  onReaderFailed(): void {
-    const { reader, lastBegun } = this.#request;
-    if (this.#isSettled || this.#hasStreamed || !reader.isStream || lastBegun?.hasSteps !== true) return;
-    this.result.catch(() => undefined); // the reader already has its error
-    this.#giveUp(callFailures.unfinished, 'the stream has already failed, so this try was stopped');
-  }
-
-  /** With `strictHooks`. As after a timeout, a call with steps stays unfinished. */
+  /** Cancels the try if it is still open. As after a timeout, a call with steps stays unfinished. */
   onHookEnded(): void {
     const text =
-      "'strictHooks' cancelled the call, because a hook returned or threw without waiting for 'next'";
+      "the call was cancelled, because an 'around' hook returned or threw without waiting for 'next'";
     this.#giveUp(ErrorCode.aborted, text, undefined, { mayCommit: false });
   }
 
@@ -207,19 +184,11 @@ export class OutgoingCall implements CallObserver {
   }
 
   onStream(): void {
-    this.#claimReader();
     if (this.#request.reader.call === this) this.#request.reader.beginStream();
   }
 
   onItem(value: unknown): void {
-    const { reader, target } = this.#request;
-    this.#claimReader();
-    if (reader.call !== this) return;
-    try {
-      reader.push(target.pool.rules.receive(value, 'item'));
-    } catch (thrown) {
-      this.#giveUp(callFailures.notData, messageOf(thrown));
-    }
+    if (this.#request.reader.call === this) this.#request.reader.push(value);
   }
 
   onJournal(): void {
@@ -249,13 +218,10 @@ export class OutgoingCall implements CallObserver {
 
   onEnd(arrived: CallOutcome): void {
     if (this.#outcome !== undefined) return;
-    const outcome = this.#countEarlierTries(this.#receive(arrived));
-    const { parent } = this.#request;
+    const outcome = this.#countEarlierTries(arrived);
     this.#outcome = outcome;
     this.#ended?.resolve(outcome);
     if (this.isFinished || doneOf(outcome) === true) this.#request.isUnfinished = false;
-    if (doneOf(arrived) === false) parent?.countInner(-1);
-    if ('saved' in arrived || arrived.isRead === true) parent?.countInnerEffects?.(-1);
     if (this.#isSettled) return;
     this.#settle('result' in outcome);
     if ('result' in outcome && this.#departure !== undefined) this.#result.reject(this.#departure);
@@ -266,7 +232,7 @@ export class OutgoingCall implements CallObserver {
 
   #onSaved(token: string): void {
     const { target, input } = this.#request;
-    const rejection = target.pool.rules.rejectionOfSave(input);
+    const rejection = rejectionOfSave(input);
     if (target.session !== undefined) target.pool.onSaved(target.session);
     if (rejection === undefined) this.#result.resolve(token);
     else this.#reject(errorOfCall(this.#request, new CallError(ErrorCode.invalidArgument, rejection)));
@@ -281,49 +247,6 @@ export class OutgoingCall implements CallObserver {
     const isOtherCall = outcome.failure.chosen === true || outcome.failure.code === callFailures.unfinished;
     const mayContinue = held !== undefined && (held.method ?? method) === method && !isOtherCall;
     return mayContinue || this.#pending?.journal !== undefined ? { ...outcome, done: undefined } : outcome;
-  }
-
-  #receive(outcome: CallOutcome): CallOutcome {
-    const { receive } = this.#request.target.pool.rules;
-    try {
-      if ('result' in outcome) {
-        const result = receive(outcome.result, 'result');
-        return result === outcome.result ? outcome : { result };
-      }
-      if (!('failure' in outcome)) return outcome;
-      return { ...outcome, failure: { ...outcome.failure, data: receive(outcome.failure.data, 'data') } };
-    } catch (thrown) {
-      const own = { code: callFailures.notData, message: this.#request.method };
-      const { code, message } = 'failure' in outcome ? outcome.failure : own;
-      return { failure: { code, message: `${message}: ${messageOf(thrown)}` }, done: doneOf(outcome) };
-    }
-  }
-
-  /** Of this try and the earlier ones, those that have no result yet. */
-  openTries(): OutgoingCall[] {
-    return [...(this.#overlapped ?? []), this].filter((call) => !call.#isSettled);
-  }
-
-  /** Of overlapping tries, the first one that streams feeds the reader. The others are cancelled, and share its result. */
-  #claimReader(): void {
-    const { reader } = this.#request;
-    this.#hasStreamed = true;
-    if (this.#isSettled || (reader.call === this && this.#overlapped === undefined)) return;
-    const tries = (reader.call ?? this).openTries();
-    this.#overlapped = undefined;
-    reader.call = this.#request.lastBegun = this;
-    for (const other of tries) if (other !== this) other.#follow(this);
-    if (reader.hasLeft)
-      this.leave().catch(() => undefined); // no reader is left to get an error
-    else if (reader.isIterated) this.onAsked();
-  }
-
-  #follow(winner: OutgoingCall): void {
-    this.#settle();
-    this.#result.resolve(winner.result);
-    const failure = { code: callFailures.withdrawn, message: 'another try delivers the stream' };
-    if (this.#pending === undefined) this.onEnd({ failure, done: undefined });
-    else this.#pending.cancel();
   }
 
   #tell(event: string, emit: () => unknown): void {
@@ -384,8 +307,6 @@ export class OutgoingCall implements CallObserver {
     if (this.#pending?.journal !== undefined) this.#request.isUnfinished = true;
     if (this.#request.isUnfinished) markUnfinished(error);
     this.#result.reject(error);
-    // Closing a client must not crash the process because a hook has not awaited its try.
-    if (this.#hooked !== undefined && error.code === callFailures.closed) this.result.catch(() => undefined);
   }
 
   #settle(isDone = false): void {
@@ -393,7 +314,7 @@ export class OutgoingCall implements CallObserver {
     this.#stopTimer();
     for (const listener of this.#listeners ?? []) listener[Symbol.dispose]();
     const { upload, parent, options, target, method } = this.#request;
-    if (options.key === undefined) parent?.onInnerSettled?.(target.pool.name, method, isDone);
+    if (options.key === undefined) parent?.onInnerSettled(target.pool.name, method, isDone);
     if (upload !== undefined) this.context.run(() => upload.close(isDone));
   }
 

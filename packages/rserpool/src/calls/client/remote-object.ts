@@ -1,16 +1,16 @@
 import { TransportError } from '@rserpool/core';
 import { ErrorCode } from '@rserpool/pool';
-import { flag, wrongArgument } from '@rserpool/pool/internal';
+import { flag, plainObject, wrongArgument } from '@rserpool/pool/internal';
 import { CallError, errorOfCall } from '../call-error.ts';
 import { CallRequest } from './call-request.ts';
 import type { CallTarget } from './call-request.ts';
-import type { CallOptions } from '../call-types.ts';
-import type { SaveOptions } from './connect.ts';
+import { checkCallOptions } from './call-options.ts';
+import type { CallOptions } from './call-options.ts';
 import { HookedCalls } from './hooked-calls.ts';
-import type { HookChain } from './hook-chain.ts';
 import { ItemReader } from './item-reader.ts';
 import type { Answer } from './item-reader.ts';
 import { OutgoingCall } from './outgoing-call.ts';
+import type { SaveOptions } from './save-options.ts';
 
 /** What `await`, JSON, loggers, frameworks and test runners look for on any object. Those of `Object.prototype` are local too. */
 const probedNames: ReadonlySet<string> = new Set([
@@ -33,7 +33,6 @@ const probedNames: ReadonlySet<string> = new Set([
 const likelyNames: ReadonlySet<string> = new Set(['inspect', 'pipe', 'subscribe', 'dispose']);
 
 export interface RemoteParts extends CallTarget {
-  readonly around: HookChain | undefined;
   /** Every call fails with this. */
   readonly refusal?: CallError | undefined;
   /** The method `session` of a pool. */
@@ -49,7 +48,7 @@ class RemoteMethods implements ProxyHandler<object> {
 
   constructor(parts: RemoteParts) {
     this.#parts = parts;
-    this.#hooked = parts.around && new HookedCalls(parts.around);
+    this.#hooked = parts.pool.hooks && new HookedCalls(parts.pool.hooks);
   }
 
   get(target: object, name: string | symbol): unknown {
@@ -63,7 +62,7 @@ class RemoteMethods implements ProxyHandler<object> {
 
   /** @throws RSerPoolError invalid-argument for wrong options */
   call(method: string, input: unknown, given: CallOptions | undefined, isSave: boolean): Answer {
-    const options = this.#parts.pool.rules.checkCallOptions(method, given);
+    const options = checkCallOptions(method, given);
     let request;
     try {
       request = new CallRequest(this.#parts, method, input, options);
@@ -81,8 +80,9 @@ class RemoteMethods implements ProxyHandler<object> {
   }
 
   #refuse(method: string, code: string, message: string): Answer {
-    const error = errorOfCall({ target: this.#parts, method }, new CallError(code, message));
-    return new ItemReader().answerOf(Promise.reject(error));
+    const call = { target: this.#parts, method };
+    const error = errorOfCall(call, new CallError(code, message));
+    return new ItemReader(call).answerOf(Promise.reject(error));
   }
 
   #isLocal(name: string): boolean {
@@ -118,7 +118,7 @@ export async function saveParts(parts: RemoteParts, options: CallOptions): Promi
 /**
  * Returns a session token like `session.save()`, but also works if the session's class has its own method `save`.
  * @throws CallError as for any call, or `no-state` if the pool serves an object
- * @throws RSerPoolError `invalid-argument` if `session` is not a session, or an option is invalid
+ * @throws RSerPoolError `invalid-argument` if `session` is not a session, or an option is invalid or unknown
  * @example
  * ```ts
  * import { connect, saveSession } from 'rserpool/rpc';
@@ -134,11 +134,12 @@ export async function saveParts(parts: RemoteParts, options: CallOptions): Promi
  */
 export async function saveSession(
   session: object,
-  options?: Pick<CallOptions, 'timeoutMs' | 'signal'> & SaveOptions,
+  options: Pick<CallOptions, 'timeoutMs' | 'signal'> & SaveOptions = {},
 ): Promise<string> {
+  plainObject(options, 'the options of saveSession');
   const handler: unknown = Reflect.get(Object(session) as object, handlerOf);
   if (!(handler instanceof RemoteMethods)) throw wrongArgument('saveSession', 'a session', session);
-  const { fresh = false, abandon = false, ...rest } = options ?? {};
+  const { fresh = false, abandon = false, ...rest } = options;
   flag(fresh, 'fresh');
   flag(abandon, 'abandon');
   return String(await handler.call('save', fresh || abandon ? { fresh, abandon } : undefined, rest, true));

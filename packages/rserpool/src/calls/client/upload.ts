@@ -1,11 +1,9 @@
 import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
+import { plainCodec } from '@rserpool/call-engine';
 import type { PendingCall } from '@rserpool/call-engine';
 import { TransportError } from '@rserpool/core';
-import type { CallRules } from '../call-rules.ts';
 import { isStream } from '../hooks.ts';
-
-type UploadRules = Pick<CallRules, 'encodePart' | 'allowsUploadReuse'>;
 
 /** The sources that a call has read or closed. */
 const usedSources = new WeakSet<object>();
@@ -17,14 +15,12 @@ export class Upload {
   /** The input without the stream. */
   readonly rest: object | undefined;
   readonly #source: AsyncIterable<unknown>;
-  readonly #rules: UploadRules;
   #parts: AsyncIterator<unknown> | undefined;
   #isReading = false;
   /** A Node stream reports a missing file before anybody reads it, and would end the process with that. */
   #error: { readonly thrown: unknown } | undefined;
 
-  private constructor(source: AsyncIterable<unknown>, rules: UploadRules, property: string, rest?: object) {
-    this.#rules = rules;
+  private constructor(source: AsyncIterable<unknown>, property: string, rest?: object) {
     this.#source = source;
     this.#checkUnused();
     this.property = property;
@@ -33,12 +29,12 @@ export class Upload {
   }
 
   /** @throws TransportError invalid-argument */
-  static of(input: unknown, rules: UploadRules): Upload | undefined {
-    if (isSource(input)) return new Upload(input, rules, '');
+  static of(input: unknown): Upload | undefined {
+    if (isSource(input)) return new Upload(input, '');
     if (typeof input !== 'object' || input === null || Symbol.iterator in input) return undefined;
     for (const name in input) {
       const member: unknown = Reflect.get(input, name);
-      if (name !== '' && isSource(member)) return new Upload(member, rules, name, { ...input, [name]: null });
+      if (name !== '' && isSource(member)) return new Upload(member, name, { ...input, [name]: null });
     }
     return undefined;
   }
@@ -57,7 +53,7 @@ export class Upload {
     this.#parts ??= this.#source[Symbol.asyncIterator]();
     while (call.wantsPart) {
       const part = await this.#parts.next();
-      call.addPart(part.done === true ? part : { value: this.#rules.encodePart(part.value, 'part') });
+      call.addPart(part.done === true ? part : { value: plainCodec.encode(part.value, 'part') });
       onPart();
     }
     this.#isReading = false;
@@ -78,7 +74,7 @@ export class Upload {
   }
 
   #checkUnused(): void {
-    const rejection = this.#rules.allowsUploadReuse ? undefined : otherReaderOf(this.#source);
+    const rejection = otherReaderOf(this.#source);
     if (rejection !== undefined) throw new TransportError('invalid-argument', rejection);
   }
 }

@@ -7,7 +7,6 @@ import type { Call } from '../call-types.ts';
 import { Cancellation } from './cancellation.ts';
 import { itemQueue } from '../client/item-reader.ts';
 import type { ItemQueue } from '../client/item-reader.ts';
-import type { ParentCall } from '../parent-call.ts';
 import { readOnce } from './read-once.ts';
 import { digest } from './state-keys.ts';
 import { CallSteps } from './steps/call-steps.ts';
@@ -30,7 +29,7 @@ const ignore = (): void => undefined;
  * What every {@link Call} has. Add no public instance member; `call-members.ts` says why. The class does not say `implements Call`,
  * since applications add members to that interface.
  */
-export class HandlerCall implements RunningCall, ParentCall {
+export class HandlerCall implements RunningCall {
   readonly pool: string;
   context: unknown;
   readonly #served: ServedCall;

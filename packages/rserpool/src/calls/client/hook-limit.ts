@@ -1,28 +1,16 @@
-// The hooks of a client of `rserpool/rpc`: they cannot lose an outcome, and the call's timeout and signal include them.
 import { addAbortListener } from 'node:events';
 import { callFailures } from '@rserpool/call-engine';
 import type { CallSession } from '@rserpool/call-engine';
 import { ErrorCode } from '@rserpool/pool';
 import { nextTurn, performance } from '@rserpool/transport';
-import type { CallTries, HookLimit } from '../calls/client/call-tries.ts';
-import type { WaitingHooks } from '../calls/client/calling-pool.ts';
-import { strictChain } from '../calls/client/hook-chain.ts';
-import type { HookChain } from '../calls/client/hook-chain.ts';
-import { longestTimerMs } from '../calls/client/outgoing-call.ts';
-import type { OutgoingCall } from '../calls/client/outgoing-call.ts';
-import type { ClientCall, ClientHook } from '../calls/hooks.ts';
-import { checkedHook } from '../calls/checked-hook.ts';
-
-export function checkedChain(hooks: ClientHook | readonly ClientHook[]): HookChain {
-  const list = [hooks].flat();
-  return (tries) => {
-    const errorOf = (_: ClientCall, text: string): Error => tries.errorOf(ErrorCode.invalidArgument, text);
-    const chain = strictChain(list.map((hook) => checkedHook(hook, errorOf)));
-    return new LimitedHooks(tries).run(chain);
-  };
-}
+import type { CallTries } from './call-tries.ts';
+import type { WaitingHooks } from './calling-pool.ts';
+import { longestTimerMs } from './outgoing-call.ts';
+import type { OutgoingCall } from './outgoing-call.ts';
 
 type Phase =
+  /** The hooks have not yet awaited anything. Most call `next` at once, and then need no timer before their first try. */
+  | { readonly name: 'starting' }
   /** A try is open. It has its own timeout, and obeys the call's signals. */
   | { readonly name: 'trying' }
   /** Only hooks are running: before the first try, between two, or after the last. `stop` ends the watch over them. */
@@ -34,16 +22,14 @@ type Phase =
  * Fails a call whose hooks are still running at its timeout, its abort, or the `close()` of its client. A `timeoutMs` of the call covers all
  * hooks and tries together. The default timeout counts from the last progress, so it starts again whenever a try begins or ends.
  */
-class LimitedHooks implements HookLimit, WaitingHooks {
+export class HookLimit implements WaitingHooks {
   readonly #tries: CallTries;
-  #phase: Phase = { name: 'trying' };
-  #openTries = 0;
+  #phase: Phase = { name: 'starting' };
   #reject: ((error: Error) => void) | undefined;
 
   constructor(tries: CallTries) {
     const { timeoutMs = Infinity } = tries.request.options;
     this.#tries = tries;
-    tries.limit = this;
     tries.request.deadlineMs = performance.now() + timeoutMs;
   }
 
@@ -51,21 +37,24 @@ class LimitedHooks implements HookLimit, WaitingHooks {
     return this.#tries.request.target.session;
   }
 
-  run(chain: HookChain): Promise<unknown> {
+  run(startHooks: () => Promise<unknown>): Promise<unknown> {
     return new Promise((resolve, reject) => {
       this.#reject = reject;
-      const hooks = Promise.resolve(chain(this.#tries));
+      const hooks = startHooks();
       const end = (): void => {
         if (this.#phase.name !== 'interrupted') this.#enter({ name: 'ended' });
       };
       hooks.then(end, end);
       hooks.then(resolve, reject);
-      this.#watchIfWaiting();
+      if (this.#phase.name === 'starting') this.#wait();
     });
   }
 
-  /** It rejects in a later turn, so that a hook which retries without a pause cannot block the event loop. */
-  lateTry(): Promise<never> | undefined {
+  /**
+   * The caller's error, if it is too late for another try. It comes in a later turn, so that a hook which retries without a pause cannot
+   * block the event loop.
+   */
+  rejectionOfTry(): Promise<never> | undefined {
     const phase = this.#phase;
     const { request } = this.#tries;
     if (phase.name === 'interrupted') return nextTurn().then(() => Promise.reject(phase.error));
@@ -73,16 +62,14 @@ class LimitedHooks implements HookLimit, WaitingHooks {
       request.reader.call !== undefined && (request.leftMs === 0 || this.#firedSignal !== undefined);
     if (phase.name !== 'waiting' || !isRetryTooLate) return undefined;
     this.#onExpiry();
-    return this.lateTry();
+    return this.rejectionOfTry();
   }
 
   onTry(outgoing: OutgoingCall): void {
     const onSettled = (): void => {
-      this.#openTries--;
-      this.#watchIfWaiting();
+      if (this.#phase.name === 'trying') this.#wait();
     };
-    this.#openTries++;
-    if (this.#phase.name === 'waiting') this.#enter({ name: 'trying' });
+    this.#enter({ name: 'trying' });
     outgoing.result.then(onSettled, onSettled);
   }
 
@@ -95,15 +82,14 @@ class LimitedHooks implements HookLimit, WaitingHooks {
 
   get #signals(): AbortSignal[] {
     const { options, parent } = this.#tries.request;
-    return [options.signal, parent?.innerSignal ?? parent?.signal].filter((signal) => signal !== undefined);
+    return [options.signal, parent?.innerSignal].filter((signal) => signal !== undefined);
   }
 
   get #firedSignal(): AbortSignal | undefined {
     return this.#signals.find(({ aborted }) => aborted);
   }
 
-  #watchIfWaiting(): void {
-    if (this.#phase.name !== 'trying' || this.#openTries > 0) return;
+  #wait(): void {
     const { options, parent, target, leftMs } = this.#tries.request;
     const { timers, waitingHooks, timeoutMs } = target.pool;
     const hasDeadline = options.timeoutMs !== undefined || leftMs < Infinity;
