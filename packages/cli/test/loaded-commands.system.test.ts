@@ -45,7 +45,6 @@ test.each([
 test('the variables of other commands and of the library load no other command', async () => {
   vi.stubEnv('RSERPOOL_REGISTRAR', '127.0.0.1');
   vi.stubEnv('RSERPOOL_KEY', 'unused');
-  vi.stubEnv('RSERPOOL_COMPATIBILITY', '0.2');
   vi.stubEnv('RSERPOOL_TRANSPORT', 'tcp');
   expect(await commandsLoadedBy('status --listen 127.0.0.1:0 --for 0')).toEqual(['status.ts']);
 });

@@ -45,6 +45,7 @@ export {
   withEnvironment,
 } from './options/environment.ts';
 export { checkLabels, serverLabels } from './options/labels.ts';
+export { badReportsAdvice, rejectRemovedOption, rejectRemovedVariable } from './options/removed-options.ts';
 export {
   emptyGuardText,
   isEmptyGuard,

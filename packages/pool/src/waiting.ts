@@ -20,6 +20,11 @@ export function deferred<T = void>(): Deferred<T> {
 
 /** Default time to wait for a registrar or an element. */
 export const defaultTimeoutMs = 5_000;
+
+/** The default time to wait. A caller with a signal decides itself when to give up. */
+export function timeoutMsBeside(signal: AbortSignal | undefined): number {
+  return signal === undefined ? defaultTimeoutMs : Infinity;
+}
 const defaultExplainAfterMs = 1_500;
 
 /** Why a wait takes so long. */

@@ -1,5 +1,4 @@
 export * from './engine.ts';
-export type { CompatibilityOptions } from './compatibility/sctp-rules.ts';
 export { addressesFor, localAddressesOf } from './link/local-addresses.ts';
 export type { LocalAddress } from './link/local-addresses.ts';
 export { MemoryHub } from './link/memory-link.ts';

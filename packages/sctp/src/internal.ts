@@ -1,5 +1,6 @@
 // For the other packages of the workspace. This entry is not packed.
 export { AsyncContext } from './link/async-context.ts';
+export { compatibilityAdvice } from './removed-options.ts';
 export { copyMessageData } from './association/copy-message.ts';
 export { beginsEpisode } from './link/episodes.ts';
 export { emitWarning, printToConsole } from './link/standard-error.ts';

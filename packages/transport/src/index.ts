@@ -2,6 +2,7 @@ export * from './compatibility.ts';
 export {
   AsyncContext,
   beginsEpisode,
+  compatibilityAdvice,
   copyMessageData,
   emitWarning,
   EventDispatcher,

@@ -5,7 +5,6 @@ import { constants, createGunzip } from 'node:zlib';
 import { CaptureDecoder, type CaptureNote, type DecodedMessage } from '@rserpool/capture';
 import type { Log } from '@rserpool/pool';
 import { messageText } from '@rserpool/wire';
-import { retiredDecodeSettings } from '../compatibility.ts';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { choice, flag, texts } from '../settings/setting.ts';
@@ -29,7 +28,6 @@ export const decodeCommand = defineCommand({
     { name: '<file>', description: 'pcapng or pcap file, may be compressed with gzip; - for standard input' },
   ],
   settings: {
-    ...retiredDecodeSettings,
     protocol: choice('<protocol>', 'print only messages of this protocol', protocols),
     type: texts(
       '<type>',

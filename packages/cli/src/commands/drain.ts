@@ -8,7 +8,6 @@ import {
 } from '@rserpool/operations';
 import { parseLabels } from '@rserpool/pool';
 import { printable } from '@rserpool/wire';
-import { commandRulesOf } from '../compatibility.ts';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { duration, flag, text, texts, withDefault } from '../settings/setting.ts';
@@ -66,7 +65,6 @@ export const drainCommand = defineCommand({
         pool,
         server,
         labels,
-        isListed: commandRulesOf(values).isListed,
         mayEmptyPools: values.force,
         timeoutMs: values.timeout,
       } as const;

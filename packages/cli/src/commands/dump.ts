@@ -1,5 +1,4 @@
 import { answerTimeoutMs, Registrars } from '@rserpool/operations';
-import { commandRulesOf } from '../compatibility.ts';
 import { ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { printView } from '../output/registrar-tables.ts';
@@ -39,9 +38,8 @@ export const dumpCommand = defineCommand({
     const registrar = await Registrars.at(address, options, settings.timeout);
     try {
       const view = await registrar.read({ mayBecomePeer: true });
-      const servers = view.servers.filter(commandRulesOf(settings).isListed);
       if (settings.json) output.json({ address, ...view });
-      else printView({ ...view, servers }, output, process.stdout.isTTY);
+      else printView(view, output, process.stdout.isTTY);
     } finally {
       await registrar.close();
     }

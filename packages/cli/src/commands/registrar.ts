@@ -13,7 +13,6 @@ import { ComponentGroup, idText, poolHandleText } from '@rserpool/wire';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { shutDownWithin } from '../interruption.ts';
 import { type CommandContext, defineCommand } from '../program/define-command.ts';
-import { retiredRegistrarSettings } from '../compatibility.ts';
 import { eventSentence, firstSteps } from '../output/registrar-events.ts';
 import { loadPolicies } from '../settings/policy-settings.ts';
 import {
@@ -78,7 +77,6 @@ const settings = {
     ),
     httpName: texts('<name>', 'a further host name under which /state answers'),
   }),
-  ...retiredRegistrarSettings,
   ...statusReportSettings,
   ...inGroup('Advanced', {
     timer: numbers(

@@ -1,7 +1,6 @@
 import { ErrorCode, type Log, RSerPoolError } from '@rserpool/pool';
 import { watchDescriptors } from '@rserpool/transport';
 import { Argument, Command } from 'commander';
-import { compatibilitySetting } from '../compatibility.ts';
 import { Interruption } from '../interruption.ts';
 import { logLevels, stderrLog } from '../log.ts';
 import { lossyStream } from '../output/lossy-stream.ts';
@@ -75,7 +74,6 @@ export function defineCommand<const Table extends SettingTable>(spec: CommandSpe
       choice('<level>', 'log level; logs go to standard error', logLevels),
       spec.logLevel,
     ),
-    compatibility: compatibilitySetting,
   };
   return ({ finish, loadWholeProgram }) => {
     const command = new Command(spec.name)
@@ -106,6 +104,7 @@ export function defineCommand<const Table extends SettingTable>(spec: CommandSpe
       const endWatch = spec.isService === true ? watchDescriptors(context.log) : undefined;
       try {
         const values = settingValues(given, spec.settings);
+        for (const text of given.warnings) context.log('warn', 'entry ignored', { text });
         for (const text of doubtfulTimes(given, spec.settings))
           context.log('warn', 'time without a unit', { text });
         finish(await spec.run(context, values, operands));

@@ -1,6 +1,4 @@
 import type { SessionOptions } from '@rserpool/pool';
-import type { SwitchOptions } from '@rserpool/pool/internal';
-import { commandRulesOf } from '../compatibility.ts';
 import { duration } from './setting.ts';
 
 export const deadlineSetting = duration(
@@ -10,11 +8,11 @@ export const deadlineSetting = duration(
 );
 
 /** Whoever names a deadline may start before the servers do. */
-export function patience(
-  values: SwitchOptions & { readonly deadline: number | undefined },
-): Pick<SessionOptions, 'deadlineMs' | 'waitForPool'> {
+export function patience(values: {
+  readonly deadline: number | undefined;
+}): Pick<SessionOptions, 'deadlineMs' | 'waitForPool'> {
   return {
     deadlineMs: values.deadline ?? 30_000,
-    waitForPool: values.deadline !== undefined && commandRulesOf(values).deadlineWaitsForPool,
+    waitForPool: values.deadline !== undefined,
   };
 }

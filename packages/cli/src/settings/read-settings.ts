@@ -14,6 +14,7 @@ import { doubtAbout, unitNames } from './bare-times.ts';
 import { readOptionFile, wrongOption } from './option-file.ts';
 import { type Setting, type SettingTable, type SettingValues, unknownEntryText } from './setting.ts';
 import { parseConfig } from './parse-config.ts';
+import { addRetiredFlags, rejectRetiredVariables, withoutRetiredEntries } from './retired-settings.ts';
 
 /** The settings that hold a secret, or the path of one. */
 const secretSettings = /(token|tls-key|keys|credential|(token|key|psk)-file)$/;
@@ -27,6 +28,7 @@ export function addSettings(command: Command, table: SettingTable): void {
       'read options from a YAML or JSON file; the command line and the environment take precedence',
     ),
   );
+  addRetiredFlags(command);
 }
 
 /** The settings as the user gave them, not yet parsed. */
@@ -37,6 +39,8 @@ export interface GivenSettings {
   readonly file: Readonly<Record<string, unknown>>;
   /** The file's path, and its entries as they are written. */
   readonly written?: { readonly path: string; readonly content: unknown };
+  /** One for each entry of the file that is ignored. */
+  readonly warnings: readonly string[];
 }
 
 /**
@@ -48,14 +52,17 @@ export async function givenSettings(
   table: SettingTable,
   environment: NodeJS.ProcessEnv = process.env,
 ): Promise<GivenSettings> {
+  rejectRetiredVariables(command, environment);
   const options: Record<string, unknown> = command.opts();
   const path = options['config'] ?? readVariable('config', environment);
-  if (typeof path !== 'string' || path === '') return { options, environment, file: {} };
-  const content = withoutEmptyEntries(
+  if (typeof path !== 'string' || path === '') return { options, environment, file: {}, warnings: [] };
+  const entries = withoutEmptyEntries(
     path,
     (await parseConfig(path, readOptionFile('--config', path))) ?? {},
   );
-  return { options, environment, file: configValues(path, content, table), written: { path, content } };
+  const { content, warnings } = withoutRetiredEntries(command, path, entries);
+  const file = configValues(path, content, table);
+  return { options, environment, file, written: { path, content }, warnings };
 }
 
 /**

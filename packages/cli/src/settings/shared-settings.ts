@@ -10,7 +10,6 @@ import {
 import { parseHostAndPort } from '@rserpool/pool/internal';
 import { defaultTransportTiming } from '@rserpool/transport';
 import { componentStatusPort } from '@rserpool/wire';
-import { compatibilitySetting } from '../compatibility.ts';
 import {
   choice,
   duration,
@@ -54,7 +53,6 @@ export const associationSettings = {
     ),
   }),
   ...inGroup('TLS', tlsSettings),
-  compatibility: compatibilitySetting,
 };
 
 /** Explains the format of addresses in `--help`. */
@@ -127,7 +125,6 @@ export function associationOptions(
     timing,
     mtuBytes,
     multipath,
-    compatibility: values.compatibility,
     backupNetworks: backupNetwork.length > 0 ? backupNetwork : undefined,
   });
 }

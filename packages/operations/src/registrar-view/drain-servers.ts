@@ -15,8 +15,6 @@ export interface Choice {
 
 export interface DrainOrder extends Choice {
   readonly action: Order['action'];
-  /** Which servers the order can mean. Default: all. */
-  readonly isListed?: (server: ServerEntry) => boolean;
   readonly mayEmptyPools: boolean;
   /** How long to wait until all have obeyed. */
   readonly timeoutMs: number;
@@ -34,16 +32,16 @@ const probeTimeoutMs = 2_000;
  * @throws OperationError at once unless the order can be carried out for all that it means, or if some have not obeyed within the time
  */
 export async function* steerServers(registrars: Registrars, order: DrainOrder): AsyncGenerator<ServerEntry> {
-  const { action, timeoutMs, isListed = () => true } = order;
+  const { action, timeoutMs } = order;
   let view = await registrars.read();
-  const chosen = chooseServers(view.servers.filter(isListed), order);
+  const chosen = chooseServers(view.servers, order);
   const awaited = new Map(chosen.map((server) => [keyOf(server), server]));
   const { registrarId } = view;
   const endMs = performance.now() + timeoutMs;
   for (let looks = 0; awaited.size > 0; looks++) {
     if (looks > 0 && performance.now() > endMs) {
       const missing = [...awaited.values()];
-      const selected = view.servers.filter(isListed).filter(chosenBy(order));
+      const selected = view.servers.filter(chosenBy(order));
       const areReplaced = action === 'resume' && haveReplacements(missing, chosen, selected);
       if (!areReplaced || (await isAnyAlive(registrars, missing))) throw unconfirmed(missing, view, order);
       registrars.warn(

@@ -23,7 +23,6 @@ import type { IpAddress, MessageTransport, Profile } from '@rserpool/wire';
 import { WellKnownPort, addressText, hasNames, lookUpHost, parseAddress, wrongAddress } from './address.ts';
 import type { Address, Scheme, UdpPort } from './address.ts';
 import { pick } from '../options/check-options.ts';
-import { compatibilityOf } from '../options/environment.ts';
 import type { Log } from '../log.ts';
 import { ApplicationLog } from './application-log.ts';
 import { NodeHost } from './node-host.ts';
@@ -52,12 +51,7 @@ export interface NetworkOptions extends TransportOptions, PathOptions {
   readonly scope?: string;
   /** Whether environment variables such as RSERPOOL_REGISTRAR and RSERPOOL_CREDENTIAL give the defaults. Default: true. */
   readonly environment?: boolean;
-  /**
-   * Restores the behaviour of an earlier release, for programs that were written against it. docs/reference/older-releases.md lists what
-   * each value changes, including the defaults of other options.
-   *
-   * Default: RSERPOOL_COMPATIBILITY, or none.
-   */
+  /** @internal Only `rserpool/rpc` passes it, with a value that is no error. */
   readonly compatibility?: '0.1' | '0.2';
   /**
    * Forces one message format on all peers: that of the RFCs, or the variant of RSPLIB, the implementation in C++. Set 'rfc' to work with a
@@ -150,14 +144,11 @@ export class Network {
     const peerUdpPorts = new Map(endpoints.peerUdpPorts);
     const security = new Security(options, log);
     const addressesByName = new Map<string, readonly IpAddress[]>();
-    // SCTP would read the variable itself, and knows only the values that name a release.
-    const sctpSwitch = { compatibility: compatibilityOf(options), environment: false };
     const transport = await openTransports(choice, {
       security,
       namesOf: (address) =>
         [...addressesByName].flatMap(([name, found]) => (found.includes(address) ? name : [])),
       ...pick(options, ['timing', 'mtuBytes', 'multipath', 'backupNetworks']),
-      ...sctpSwitch,
       lifelines: options.lifelines,
       ...others,
       udpPort,

@@ -1,8 +1,9 @@
 import { isPlainObject, meantName } from '@rserpool/core';
 import { parseAddress } from '../network/address.ts';
-import { ignoreSpare } from './warnings.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { describeType, describeValue, looksSecret } from './describe-value.ts';
+import { rejectRemovedOption } from './removed-options.ts';
+import { ignoreSpare } from './warnings.ts';
 
 /**
  * Checks one value that the application passed in.
@@ -169,6 +170,7 @@ export const addressList = listOf("addresses like ['10.0.0.1:3863']", address);
 
 /** A misspelt option is an error, since its default would hold in its place. */
 function unknownOption(owner: string, name: string, known: readonly string[], spare: SpareOptions): void {
+  rejectRemovedOption(name);
   const meant = meantName(name, known);
   const shown = looksSecret(name) ? '…' : name;
   if (meant === undefined && spare === 'warn') return ignoreSpare(owner, shown);

@@ -18,6 +18,7 @@ import {
   text,
 } from './check-options.ts';
 import type { Check, Checks, OrUndefined } from './check-options.ts';
+import { rejectRemovedOption } from './removed-options.ts';
 import type { Network, NetworkOptions } from '../network/network.ts';
 import type { TlsFiles } from '../security/tls-files.ts';
 import { pathChecks } from '../network/path-options.ts';
@@ -56,14 +57,13 @@ export function registrarPlaces({ registrars = ['127.0.0.1'] }: ClientOptions, n
 /** A setting that protects something. White space is what a template leaves of a lost value. */
 const guard = check('a text that is not empty', (value) => typeof value === 'string' && value.trim() !== '');
 
-/** Overrides RSERPOOL_COMPATIBILITY, for `rserpool/rpc`, which has no such switch. The option's public type leaves it out. */
+/** The one value of `compatibility` that is no error. `rserpool/rpc` passes it. */
 export const noCompatibility = 'none' as NonNullable<NetworkOptions['compatibility']>;
-const releases = oneOf(['0.1', '0.2']);
 
 /** Checks for the options that every component has. */
 export const networkChecks: Checks<NetworkOptions> = {
   log: callback,
-  compatibility: (value, what) => (value === noCompatibility ? value : releases(value, what)),
+  compatibility: (value) => (value === noCompatibility ? undefined : rejectRemovedOption('compatibility')),
   profile: oneOf(['rfc', 'rsplib']),
   timing: numbersLike(defaultTransportTiming),
   transport: oneOf(transportNames),

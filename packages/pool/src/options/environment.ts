@@ -1,10 +1,11 @@
 // Defaults from the environment. The variables are those of the command: `--registrar` is RSERPOOL_REGISTRAR.
 import { addressList, wrongArgument } from './check-options.ts';
 import type { OrUndefined } from './check-options.ts';
-import { networkChecks, noCompatibility } from './client-options.ts';
+import { networkChecks } from './client-options.ts';
 import { parseLabels } from './labels.ts';
 import { warnAboutMisspeltVariables } from './misspelt-variables.ts';
 import type { NetworkOptions } from '../network/network.ts';
+import { rejectRemovedVariable } from './removed-options.ts';
 import { readVariable, severalValues, variableName } from './variables.ts';
 
 type Options = OrUndefined<NetworkOptions>;
@@ -33,12 +34,9 @@ const tlsVariables: Variables = {
 
 const credentialVariables: Variables = { tls: ['tls', flag], credential: ['credential'] };
 
-const switchVariables: Variables = { compatibility: ['compatibility', networkChecks.compatibility] };
-
 const networkVariables: Variables = {
   access: ['access'],
   scope: ['scope', networkChecks.scope],
-  ...switchVariables,
   transport: ['transport', networkChecks.transport],
   lifelines: ['lifelines', flag],
   announce: ['announce', (text, variable) => (flag(text, variable) === true ? {} : undefined)],
@@ -68,6 +66,7 @@ export const userVariables: Variables = {
  */
 export function withEnvironment<Given extends Options>(options: Given, more: Variables = {}): Given {
   if (options.environment === false) return options;
+  rejectRemovedVariable(options);
   const hasTls = (options.credential ?? options.tlsFiles ?? options.tls) !== undefined;
   const variables = { ...networkVariables, ...more };
   const tlsNames = hasTls ? [] : unsetNames({ ...tlsVariables, ...credentialVariables });
@@ -84,11 +83,12 @@ export function withClientEnvironment<Given extends Options>(options: Given, mor
   return withEnvironment(options, { ...clientVariables, ...more });
 }
 
-/** Reads no other variable, so that a test is not refused for settings that it does not use. */
-export function compatibilityOf({ compatibility, environment }: Options): Options['compatibility'] {
-  const isDecided = compatibility !== undefined || environment === false;
-  const chosen = isDecided ? compatibility : (read(switchVariables) as Options).compatibility;
-  return chosen === noCompatibility ? undefined : chosen;
+/** @throws RSerPoolError invalid-argument if the option or the variable is set */
+export function compatibilityOf(options: Options): Options['compatibility'] {
+  if (options.compatibility !== undefined)
+    networkChecks.compatibility(options.compatibility, 'compatibility');
+  rejectRemovedVariable(options);
+  return undefined;
 }
 
 /**

@@ -11,7 +11,6 @@ import {
   wrongArgument,
 } from './check-options.ts';
 import type { Check } from './check-options.ts';
-import { asFraction } from '../compatibility/deprecations.ts';
 import { isPolicyDefinition, policyExportsOf } from '../policies/policy-module.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 
@@ -20,11 +19,10 @@ export { isSamePolicy } from '@rserpool/core';
 /** The fraction 1 on the wire (RFC 5356 section 3.1). */
 const whole = 0xffffffff;
 
-const fromZeroToOne = check(
+const fraction = check(
   'a fraction from 0 to 1 (0.5 is 50 %)',
   (value) => typeof value === 'number' && value >= 0 && value <= 1,
 );
-const fraction: Check = (value, what) => fromZeroToOne(asFraction(value, what), what);
 const fractionFields = policyFieldNames.filter((field) => policyFields[field].unit === 'fraction');
 const valueChecks: Readonly<Record<string, Check>> = {
   ...Object.fromEntries(

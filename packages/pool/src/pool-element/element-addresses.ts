@@ -2,8 +2,6 @@ import { isLoopback, isWildcard } from '@rserpool/core';
 import type { Place } from '@rserpool/core';
 import { addressesFor } from '@rserpool/transport';
 import type { IpAddress, MessageTransport, Transport } from '@rserpool/wire';
-import { poolRulesOf } from '../compatibility/pool-rules.ts';
-import type { SwitchOptions } from '../compatibility/switch.ts';
 import { addressText, lookUpHost, parseAddress } from '../network/address.ts';
 import { everywhereFor, staysHere } from '../network/announcements.ts';
 import type { ClientOptions } from '../options/client-options.ts';
@@ -39,14 +37,13 @@ function needsIpv6(registrars: readonly IpAddress[]): boolean {
  * @param registrars the default one, unless the options name some
  */
 export async function listenAddressOf(
-  options: Pick<ClientOptions, 'announce' | 'registrars'> & SwitchOptions,
+  options: Pick<ClientOptions, 'announce' | 'registrars'>,
   registrars: readonly Place[],
   network: Network,
 ): Promise<IpAddress> {
   const { announce, registrars: named } = options;
   const isOnlyAnnounced = announce !== undefined && (named === undefined || named.length === 0);
-  if (!isOnlyAnnounced || !poolRulesOf(options).announcedServerListensEverywhere)
-    return listenAddressFor(registrars);
+  if (!isOnlyAnnounced) return listenAddressFor(registrars);
   const [local] = registrars;
   if (typeof local === 'object') {
     // Nothing is opened to the network for a pool that only this machine can see.

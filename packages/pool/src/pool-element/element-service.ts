@@ -19,7 +19,6 @@ const busyPollMs = 100;
 interface Parts {
   readonly network: Network;
   readonly sessions: ReadonlySet<ServedSession>;
-  readonly drainTimeoutMs: number | undefined;
   /** Whether work goes on that no session stands for. */
   readonly isBusy: () => boolean;
   readonly onChange: (now: ElementDescription, before: ElementDescription) => void;
@@ -146,7 +145,8 @@ export class ElementService {
   }
 
   #drainIfNeeded(defaultMs: number): void {
-    const { network, sessions, drainTimeoutMs = defaultMs } = this.#parts;
+    const { network, sessions } = this.#parts;
+    const { drainTimeoutMs = defaultMs } = this.#options;
     if (this.acceptsSessions) {
       this.#drain?.abort();
       this.#drain = undefined;

@@ -2,8 +2,6 @@ import { isIP } from 'node:net';
 import { addressesOf, isLoopback, isWildcard } from '@rserpool/core';
 import type { Place } from '@rserpool/core';
 import type { IpAddress, Transport } from '@rserpool/wire';
-import { poolRulesOf } from '../compatibility/pool-rules.ts';
-import type { SwitchOptions } from '../compatibility/switch.ts';
 import { addressText, lookUpHost, parseServiceAddress } from '../network/address.ts';
 import type { ServiceAddress } from '../network/address.ts';
 import type { ClientOptions } from '../options/client-options.ts';
@@ -44,8 +42,6 @@ export class ExistingServer {
   #registrarAt: readonly IpAddress[] | undefined;
   /** The hosts as the user has written them, if they name another machine; and what they last stood for. */
   #names: { readonly hosts: readonly string[]; addresses: readonly IpAddress[]; dueMs: number } | undefined;
-  /** Where the server is checked if its address is neither probed nor followed. */
-  #fixedHost: string | undefined;
   #isInDoubt = true;
   #lastLogged: string | undefined;
 
@@ -65,7 +61,7 @@ export class ExistingServer {
   /** @throws RSerPoolError invalid-argument for an unknown host name */
   static async find(
     text: string,
-    options: Pick<ClientOptions, 'announce' | 'registrars'> & SwitchOptions,
+    options: Pick<ClientOptions, 'announce' | 'registrars'>,
     registrars: readonly Place[],
     network: Network,
   ): Promise<ExistingServer> {
@@ -74,8 +70,7 @@ export class ExistingServer {
     const hosts = found.flatMap(([first = []]) => first);
     const asapAddress = await listenAddressOf(options, registrars, network);
     const server = new ExistingServer({ ...service, hosts }, registrars, network, asapAddress);
-    if (!poolRulesOf(options).followsServiceAddress) server.#fixedHost = service.hosts[0] ?? '127.0.0.1';
-    else if (
+    if (
       service.hosts.some((host) => isIP(host) === 0) &&
       !hosts.some((host) => isWildcard(host) || server.#isOwn(host))
     )
@@ -108,7 +103,6 @@ export class ExistingServer {
    * @param registered what the element has last sent to a registrar
    */
   async works(check: ServerCheck, registered: Transport | undefined): Promise<boolean> {
-    if (this.#fixedHost !== undefined) return this.#passes(check, this.#fixedHost);
     this.#followNames();
     const isChosenHere = this.#service.hosts.length === 0 && isLoopback(this.#asapAddress);
     const mustLook = this.#isInDoubt || this.#published === undefined || !this.#isOwn(this.#published);
@@ -130,10 +124,6 @@ export class ExistingServer {
       this.problem = `the server moves to ${this.#text(address)}`;
       return false;
     }
-    return this.#passes(check, host);
-  }
-
-  async #passes(check: ServerCheck, host: string): Promise<boolean> {
     const result = await check({ host, port: this.#service.port });
     this.problem =
       typeof result === 'string' ? result : `the server at ${this.#text(host)} does not pass its check`;

@@ -19,8 +19,6 @@ import {
 } from '../options/check-options.ts';
 import type { Given } from '../options/check-options.ts';
 import { registrarPlaces } from '../options/client-options.ts';
-import { poolRulesOf, timeoutMsBeside } from '../compatibility/pool-rules.ts';
-import type { PoolRules } from '../compatibility/pool-rules.ts';
 import { AcceptedSessions, roomForRejections } from './accepted-sessions.ts';
 import { userAddressText } from './element-addresses.ts';
 import { listenForClients } from './element-listener.ts';
@@ -60,7 +58,7 @@ import type { SessionSettings } from './serving-mode.ts';
 import { FinishingSessions } from './finishing-sessions.ts';
 import { drainSessions, waitUntilEmpty, workShare } from './session-drain.ts';
 import { udpPortOf } from '../network/transports.ts';
-import { deferred, waitFor } from '../waiting.ts';
+import { deferred, waitFor, timeoutMsBeside } from '../waiting.ts';
 import type { Deferred } from '../waiting.ts';
 import { formatThrown } from '../format-thrown.ts';
 
@@ -75,8 +73,6 @@ const leaveTimeoutMs = 5_000;
  */
 export class PoolElement extends EventEmitter<PoolElementEvents> {
   readonly #options: Given<PoolElementOptions>;
-  readonly #rules: PoolRules;
-  readonly #drainTimeoutMs: number | undefined;
   readonly #network: Network;
   readonly #layer: ProtocolLayer;
   readonly #sessions: AcceptedSessions;
@@ -109,15 +105,12 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   private constructor(options: Given<PoolElementOptions>, network: Network, layer: ProtocolLayer) {
     if (!(network instanceof Network)) throw wrongConstructor('new PoolElement', 'PoolElement.register');
     super();
-    this.#rules = poolRulesOf(options);
     this.#options = options;
-    this.#drainTimeoutMs = this.#rules.limitsEveryDrain ? options.drainTimeoutMs : undefined;
     this.#network = network;
     this.#layer = layer;
     const { maxSessions = defaultMaxSessions } = options;
     // A lower limit is the capacity of the application, which a single front end must be able to use.
-    const { reserveSessions = maxSessions >= defaultMaxSessions || this.#rules.alwaysReservesSessions } =
-      options;
+    const { reserveSessions = maxSessions >= defaultMaxSessions } = options;
     this.#sessions = new AcceptedSessions(
       new SharedPlaces(maxSessions, 'sessions', reserveSessions ? 0 : maxSessions),
     );
@@ -142,8 +135,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     this.#service = new ElementService(options, {
       network,
       sessions: this.#sessions.open,
-      drainTimeoutMs: this.#drainTimeoutMs,
-      isBusy: () => this.#rules.drainWaitsForHandlers && layer.isBusy(),
+      isBusy: () => layer.isBusy(),
       onChange: (now, before) => this.#described(now, before),
     });
     const { security } = network;
@@ -286,10 +278,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     const { state: registered } = this.#registration;
     if (registered === undefined) throw new RSerPoolError(ErrorCode.internal, 'pool element: not started');
     const { policy, ...state } = registered;
-    const hasLeftSick = !this.#isHealthy && this.#service.sickness !== undefined;
     return {
       ...state,
-      phase: (hasLeftSick ? this.#rules.sickPhase : undefined) ?? state.phase,
       policy: { ...fromWirePolicy(policy) },
       userTransport: structuredClone(state.userTransport),
       sessions: this.#layer.countSessions(this.#sessions.open.size),
@@ -364,7 +354,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
    * process.once('SIGTERM', () => void server.drain(20_000));
    * ```
    */
-  async drain(timeoutMs = this.#drainTimeoutMs ?? defaultDrainTimeoutMs): Promise<void> {
+  async drain(timeoutMs = this.#options.drainTimeoutMs ?? defaultDrainTimeoutMs): Promise<void> {
     if (isListenerArgument(timeoutMs)) return this.drain();
     milliseconds(timeoutMs, 'timeoutMs');
     if (this.#sessions.open.size === 0 && this.#finishing.isEmpty && this.#layer.lastingWork.size === 0)
@@ -432,10 +422,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
 
   /** Resolves when the application works and a registrar knows it. Until it works, the element is listed as sick. */
   async #join(where: () => Whereabouts, works = this.#options.healthy): Promise<void> {
-    const {
-      signal,
-      timeoutMs = this.#probes === undefined ? timeoutMsBeside(signal, this.#options) : Infinity,
-    } = this.#options;
+    const { signal, timeoutMs = this.#probes === undefined ? timeoutMsBeside(signal) : Infinity } =
+      this.#options;
     if (works === undefined) await this.#registration.start(where());
     else {
       const healthy = deferred();

@@ -30,10 +30,9 @@ import {
 import type { Checks, Given, OrUndefined } from '../options/check-options.ts';
 import { clientChecks, registrarPlaces } from '../options/client-options.ts';
 import type { ClientOptions } from '../options/client-options.ts';
-import { poolRulesOf, timeoutMsBeside, waitsForPool } from '../compatibility/pool-rules.ts';
 import { userVariables, withClientEnvironment } from '../options/environment.ts';
 import { checkLabels, selectorOf } from '../options/labels.ts';
-import { abortedError, deferred, noRegistrar, obstacleError, waitFor } from '../waiting.ts';
+import { abortedError, deferred, noRegistrar, obstacleError, waitFor, timeoutMsBeside } from '../waiting.ts';
 import type { Obstacle } from '../waiting.ts';
 import { awaitResolution } from './await-resolution.ts';
 import { ElementAttempts } from './element-attempts.ts';
@@ -287,7 +286,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
     const {
       timeoutMs,
       from,
-      waitForPool = waitsForPool(options, this.#options),
+      waitForPool = options.deadlineMs !== undefined || options.signal !== undefined,
       ...behaviour
     } = checkOptions('openSession', options, asksForCommits(options) ? commitSessionChecks : sessionChecks);
     checkCommitOptions(behaviour);
@@ -298,8 +297,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
     const what = `pool '${pool}'`;
     const unknown = deferred<never>();
     unknown.promise.catch(() => undefined); // once the session is open, it waits for the pool to come back
-    const openTimeoutMs =
-      timeoutMs ?? behaviour.deadlineMs ?? timeoutMsBeside(behaviour.signal, this.#options);
+    const openTimeoutMs = timeoutMs ?? behaviour.deadlineMs ?? timeoutMsBeside(behaviour.signal);
     const session = await this.newSession(
       pool,
       { ...behaviour, openTimeoutMs, saved },
@@ -436,11 +434,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
     failing?: ReadonlySet<number>,
   ): Promise<[Resolution, Started]> {
     poolName(pool, 'pool');
-    const { signal, timeoutMs = timeoutMsBeside(signal, this.#options) } = checkOptions(
-      'resolve',
-      options,
-      resolveChecks,
-    );
+    const { signal, timeoutMs = timeoutMsBeside(signal) } = checkOptions('resolve', options, resolveChecks);
     const started = await this.#start();
     if (signal?.aborted === true) throw abortedError(`pool '${pool}'`, signal);
     const resolution = await awaitResolution(
@@ -486,7 +480,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
       requestTimeoutMs,
       keepLostMs: lostMemberLifeMs,
       staleCacheMs: staleCacheMs ?? defaultStaleCacheMs,
-      unknownPolicyCacheMs: staleCacheMs ?? poolRulesOf(this.#options).unknownPolicyCacheMs,
+      unknownPolicyCacheMs: staleCacheMs ?? 0,
       policies: new PolicyRegistry([...policyDefinitions, ...(this.#options.policies ?? [])]),
       ...(this.#selector && { selector: this.#selector }),
       ...pick(this.#options, [

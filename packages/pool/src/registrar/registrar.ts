@@ -35,8 +35,6 @@ import {
 } from '../options/check-options.ts';
 import type { Checks, Given, OrUndefined } from '../options/check-options.ts';
 import { announce, networkChecks } from '../options/client-options.ts';
-import { retired, type RetiredRegistrarOptions } from '../compatibility/deprecations.ts';
-import { poolRulesOf } from '../compatibility/pool-rules.ts';
 import { registrarVariables, withEnvironment } from '../options/environment.ts';
 import type { HttpServer } from '../http/http-server.ts';
 import { openProbes } from '../http/probe-endpoint.ts';
@@ -60,7 +58,6 @@ export interface RegistrarOptions
   extends
     OrUndefined<NetworkOptions>,
     ProbeOptions,
-    RetiredRegistrarOptions,
     OrUndefined<
       Partial<
         Pick<
@@ -130,8 +127,6 @@ export const registrarChecks: Checks<RegistrarOptions> = {
   defaultResolutionItems: number(1),
   distanceStepMs: number(1, ' of milliseconds'),
   takeoverSuggestions: flag,
-  // oxlint-disable-next-line typescript/no-deprecated -- old programs still pass it
-  maxBadElementReports: (value, what) => retired(number(0)(value, what), what),
 };
 
 interface Parts {
@@ -201,7 +196,7 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
       announceAsap: this.#multicast.announceAsap,
       announceEnrp: this.#multicast.announceEnrp,
     });
-    const customPolicies = (options.policies ?? []).map(poolRulesOf(options).registrarPolicy);
+    const customPolicies = options.policies ?? [];
     this.engine = new RegistrarEngine(host, {
       registrarId,
       isIdentifierDrawn: options.registrarId === undefined,
@@ -251,8 +246,7 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
       checkOptions('Registrar.start', given, registrarChecks),
       registrarVariables,
     );
-    const announced = poolRulesOf(checked).announcerListensEverywhere ? checked.announce : undefined;
-    const options = { ...checked, ...(announced && announcedAddresses(checked, announced)) };
+    const options = { ...checked, ...(checked.announce && announcedAddresses(checked, checked.announce)) };
     const limits = { ...defaultRegistrarLimits, ...options.limits };
     const { asapChannels, maxBufferedBytes, maxUnreadBytes } = limits;
     const unreadTimeoutMs = Math.max(limits.unreadTimeoutMs, 2 * (options.timing?.heartbeatTimeoutMs ?? 0));

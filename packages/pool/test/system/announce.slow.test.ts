@@ -20,13 +20,6 @@ describe.skipIf(lacks(whyNoNetworks()))('automatic configuration', { concurrent:
     for (const { stderr } of registrars) expect(stderr.match(/open to the network/g)).toHaveLength(1);
   });
 
-  test('with --compatibility 0.1, --announce leaves a registrar on loopback', async ({ lan, expect }) => {
-    const registrar = lan.machine(1).run('registrar', '--announce', '--compatibility', '0.1');
-    expect(await registrar.line('ready')).toContain('127.0.0.1');
-    await registrar.line('announcing on this machine only', 'stderr');
-    expect(registrar.stderr).not.toContain('open to the network');
-  });
-
   test('three hosts with Docker bridges get a secured pool with one command each', async ({
     lan,
     expect,

@@ -1,7 +1,7 @@
 // Assembles the route of a `handler`: a server, its client and a relay, all in this process.
 import { ErrorCode, RSerPoolError } from '@rserpool/pool';
 import type { Log } from '@rserpool/pool';
-import { consoleLog, guardedLog, isEmptyGuard } from '@rserpool/pool/internal';
+import { consoleLog, guardedLog, isEmptyGuard, rejectRemovedVariable } from '@rserpool/pool/internal';
 import type { Given } from '@rserpool/pool/internal';
 import { NodeHost } from '@rserpool/transport';
 import { backgroundContext } from '../calls/background-context.ts';
@@ -27,6 +27,7 @@ export function routeOf(
   const log = guardedLog(options.log ?? consoleLog);
   const host = backgroundContext(options).run(() => new NodeHost(log));
   const service = new Handlers(name, handlers, options, log, rules);
+  rejectRemovedVariable(options);
   rejectEmptyKeyVariable(options);
   const keys = new StateKeys(name, options);
   const ciphers = journalCiphers(name, () => keys.keys.map(({ bytes }) => bytes));

@@ -30,7 +30,7 @@ async function resume(from: string, keys: string) {
   const client = connect<typeof Cart>('carts', { registrars, log: silent });
   onTestFinished(async () => {
     await client.close();
-    server.abort();
+    await server.abort();
     await registrar.stop();
   });
   return client.session({ from });

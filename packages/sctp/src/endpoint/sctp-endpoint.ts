@@ -74,10 +74,7 @@ export class SctpEndpoint {
     this.#host = host;
     this.#link = link;
     this.#options = options;
-    this.#parameters = changedParameters(
-      { ...defaultProtocolParameters, ...host.defaultParameters },
-      options.parameters,
-    );
+    this.#parameters = changedParameters(defaultProtocolParameters, options.parameters);
     this.#limits = limitsOf(options.limits);
     this.#jar = new CookieJar(host, 2 * this.#parameters.cookieLifeMs);
     this.#reply = new StatelessReply(host, link, this.#limits.maxStatelessAnswersPerSecond);

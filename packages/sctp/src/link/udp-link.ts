@@ -1,10 +1,8 @@
-import { sctpRulesOf } from '../compatibility/sctp-rules.ts';
-import type { CompatibilityOptions, SctpRules } from '../compatibility/sctp-rules.ts';
 import { canonicalAddress, isLoopback } from '../port/address-scope.ts';
 import type { Fragmentation, PathAddress, ProcessWatch, Routes } from '../port/packet-link.ts';
 import type { SctpHost } from '../port/sctp-host.ts';
 import { commonHeaderBytes } from '../packet/packet-layout.ts';
-import { keepPacket } from '../packet/packet-writer.ts';
+import { rejectRemovedOptions } from '../removed-options.ts';
 import { SctpError } from '../sctp-error.ts';
 import { limitedErrorLog } from './limited-error-log.ts';
 import { LifelineListener } from './lifeline.ts';
@@ -33,7 +31,7 @@ const udpHeaderBytes = 8;
 /** UDP ports that are tried until one is free at every address. */
 const maxBindTries = 20;
 
-export interface UdpLinkOptions extends CompatibilityOptions {
+export interface UdpLinkOptions {
   /**
    * Local addresses. 0.0.0.0 means all current IPv4 addresses of the machine, and :: those of both families; each peer then learns the ones that
    * the routes to it use. Default: `['::']`.
@@ -73,7 +71,6 @@ export class UdpLink extends SharedLink {
   readonly #socketHandler: UdpSocketHandler;
   readonly #watch: PeerWatch;
   readonly #lifelines: LifelineListener | undefined;
-  readonly #rules: SctpRules;
   #isReferenced = true;
   #isClosed = false;
   readonly #peerUdpPorts: PeerUdpPorts;
@@ -91,7 +88,7 @@ export class UdpLink extends SharedLink {
     super(anyDynamicPort());
     const { addresses = ['::'], udpPort = registeredUdpPort, mtuBytes } = options;
     checkUdpPort('udpPort', udpPort, 0);
-    this.#rules = sctpRulesOf(options);
+    rejectRemovedOptions(options);
     this.#hasAnyPort = udpPort === 0;
     this.#isOwnNumberFree = this.#hasAnyPort;
     this.#peerUdpPorts = options.peerUdpPorts ?? {};
@@ -145,7 +142,6 @@ export class UdpLink extends SharedLink {
   }
 
   send(packet: Uint8Array, localAddress: string, remote: PathAddress, fragmentation?: Fragmentation): void {
-    if (!this.#rules.reusesPackets) keepPacket(packet);
     this.#sockets.get(localAddress)?.send(packet, remote, fragmentation);
   }
 
@@ -156,13 +152,7 @@ export class UdpLink extends SharedLink {
     isIdle?: () => boolean,
     onConfirmed?: () => void,
   ): ProcessWatch {
-    return this.#watch.watch(
-      localAddress,
-      remote,
-      onRefused,
-      this.#rules.restsIdlePeers ? isIdle : undefined,
-      onConfirmed,
-    );
+    return this.#watch.watch(localAddress, remote, onRefused, isIdle, onConfirmed);
   }
 
   probe(localAddress: string, remote: PathAddress, onRefused: () => void): () => void {

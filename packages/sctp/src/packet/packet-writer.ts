@@ -26,11 +26,6 @@ export function releasePacket(packet: Uint8Array): void {
   freeStart = releasedBytes = 0;
 }
 
-/** Somebody may read this packet even after its release, so its buffer is never used again. */
-export function keepPacket(packet: Uint8Array): void {
-  if (packet.buffer === memory) releasedBytes = -Infinity;
-}
-
 /** Writes a packet chunk by chunk. */
 export class PacketWriter {
   /** Buffer of this packet and others. Unwritten bytes are zero, so padding need not be written. */

@@ -1,5 +1,3 @@
-import type { ProtocolParameters } from './protocol-parameters.ts';
-
 /** A timer that has been set and not yet expired. */
 export interface Timer {
   /** Stops it; does nothing once it has expired. */
@@ -10,8 +8,6 @@ export type LogLevel = 'error' | 'warn' | 'info' | 'debug';
 
 /** Everything that the stack needs from outside, except packets: a clock, timers, randomness, a keyed hash and a log. */
 export interface SctpHost {
-  /** What replaces the stack's defaults for the endpoints of this host. */
-  readonly defaultParameters?: Partial<ProtocolParameters> | undefined;
   /** Monotonic time in milliseconds from an arbitrary start. */
   nowMs(): number;
   /** Calls back once, not before `delayMs` from now, and never inside this call; 0 means when the present turn of events is over. */

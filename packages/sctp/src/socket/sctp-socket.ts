@@ -11,6 +11,7 @@ import { openUdpLink } from '../link/open-udp-link.ts';
 import type { OpenUdpLinkOptions } from '../link/open-udp-link.ts';
 import type { SharedLink } from '../link/shared-link.ts';
 import type { UdpLink } from '../link/udp-link.ts';
+import { rejectRemovedOptions, rejectRemovedVariable } from '../removed-options.ts';
 import { SctpError } from '../sctp-error.ts';
 import { IncomingQueue } from './incoming-queue.ts';
 import { onAbort } from './on-abort.ts';
@@ -116,6 +117,8 @@ export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDispos
   }
 
   private constructor(options: SocketOptions, backlog: number | undefined) {
+    rejectRemovedOptions(options);
+    rejectRemovedVariable();
     const log = options.log && guardedLog(options.log);
     const { link, closeTimeoutMs = defaultCloseTimeoutMs, processingTimeoutMs } = options;
     for (const [name, value] of Object.entries({ closeTimeoutMs, processingTimeoutMs }))
@@ -132,7 +135,7 @@ export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDispos
     this.#link = opened.link;
     this.#ownLink = link === undefined ? (opened.link as UdpLink) : undefined;
     try {
-      const host = new NodeHost(log, options);
+      const host = new NodeHost(log);
       this.#endpoint = new SctpEndpoint(host, opened.link, {
         ...options,
         port: opened.port,

@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
 import { NodeHost } from '@rserpool/sctp';
-import type { CompatibilityOptions } from '@rserpool/sctp';
 import type { RawSocket } from '@rserpool/sctp';
 import type { TransportLimits, TransportTiming } from '../limits.ts';
 import { CLibrary } from '../linux/c-library.ts';
@@ -13,7 +12,7 @@ import { RawIpSocket } from './raw-ip-socket.ts';
 import { RawLinks } from './raw-links.ts';
 import type { RawLinksOptions } from './raw-links.ts';
 
-export interface SctpRawTransportOptions extends CompatibilityOptions, RawLinksOptions, PathOptions {
+export interface SctpRawTransportOptions extends RawLinksOptions, PathOptions {
   /** Defaults: defaultTransportLimits. */
   readonly limits?: Partial<TransportLimits>;
   /** Defaults: defaultTransportTiming. */
@@ -33,7 +32,7 @@ export class SctpRawTransport extends OwnSctpTransport {
    * @throws TransportError invalid-argument for limits or timing out of range
    */
   constructor(openSocket: () => RawSocket, options: SctpRawTransportOptions) {
-    const host = new NodeHost(limitedLog(options.log), options);
+    const host = new NodeHost(limitedLog(options.log));
     const { limits, timing } = options;
     super({ host, links: new RawLinks(openSocket, options), limits, timing, ...pathUseOf(options) });
   }

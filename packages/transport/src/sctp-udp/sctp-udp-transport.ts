@@ -21,7 +21,7 @@ export interface SctpUdpTransportOptions extends UdpLinksOptions, PathOptions {
 export class SctpUdpTransport extends OwnSctpTransport {
   /** @throws TransportError invalid-argument for limits or timing out of range */
   constructor(options: SctpUdpTransportOptions = {}) {
-    const host = new NodeHost(limitedLog(options.log), options);
+    const host = new NodeHost(limitedLog(options.log));
     const { limits, timing } = options;
     super({
       host,

@@ -1,11 +1,5 @@
 import { SctpEndpoint, UdpLink, conventionsBeside } from '@rserpool/sctp';
-import type {
-  CompatibilityOptions,
-  PeerUdpPorts,
-  SctpHost,
-  UdpLinkOptions,
-  UdpPortConvention,
-} from '@rserpool/sctp';
+import type { PeerUdpPorts, SctpHost, UdpLinkOptions, UdpPortConvention } from '@rserpool/sctp';
 import type { IpAddress } from '@rserpool/wire';
 import { LinkShare } from './link-share.ts';
 import { takePort } from './sctp-links.ts';
@@ -14,7 +8,7 @@ import type { SctpLinks, TakenPort } from './sctp-links.ts';
 /** After its last association, a client still answers peers that retransmit their last packets for this long. */
 const clientLingerMs = 10_000;
 
-export interface UdpLinksOptions extends CompatibilityOptions {
+export interface UdpLinksOptions {
   /**
    * UDP port of endpoints. The default 'same' uses the number of the SCTP port, so that each process of a machine has its own. Peers in kernels
    * use 9899 (RFC 6951), which only one process of a machine can have. Associations without an endpoint use any free UDP port.
@@ -41,12 +35,10 @@ export class UdpLinks implements SctpLinks {
   readonly #servers = new Map<string, LinkShare<UdpLink>>();
 
   constructor(host: SctpHost, options: UdpLinksOptions) {
-    const { udpPort = 'same', peerUdpPorts, mtuBytes, clientAddresses, compatibility, environment } = options;
+    const { udpPort = 'same', peerUdpPorts, mtuBytes, clientAddresses } = options;
     this.#host = host;
     this.#udpPort = udpPort;
     this.#linkOptions = {
-      compatibility,
-      environment,
       offersLifelines: options.lifelines ?? true,
       log: (level, event, fields) => host.log(level, event, fields),
       peerUdpPorts: { conventions: conventionsBeside(udpPort), ...peerUdpPorts },
