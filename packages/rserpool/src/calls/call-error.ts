@@ -128,8 +128,7 @@ export class CallError extends Error {
       const recorded: { [matchesSubclass]?: (Class: ErrorClass) => boolean } = value;
       return super[Symbol.hasInstance](value) || recorded[matchesSubclass]?.(this) === true;
     }
-    // Releases up to 0.2 lack the symbol.
-    return origin in value || (types.isNativeError(value) && value.name === 'CallError' && 'done' in value);
+    return origin in value;
   }
 
   /** Makes the error of one try report the outcome of the call's last try, which may still complete it. @internal */
