@@ -2,39 +2,66 @@ import { randomUUID } from 'node:crypto';
 import { onTestFinished } from 'vitest';
 import { CallError, connect, serve, silent } from '../src/rpc/index.ts';
 import type { PoolElement } from '../src/index.ts';
-import type { Closable, ConnectOptions, Log, Pool, ServeOptions } from '../src/rpc/index.ts';
+import type { ConnectOptions, Log, Pool, ServeOptions } from '../src/rpc/index.ts';
 import { startRegistrar } from '../../pool/test/world.ts';
 
 export const key = 'ab'.repeat(32);
 
 export type ServerOptions = Partial<ServeOptions<object, unknown>>;
 
-interface Network {
-  readonly registrars: string[];
-  readonly log: Log;
-}
+type Fields = Readonly<Record<string, unknown>>;
 
-export interface RunningPool<Client, OfServer, OfClient> {
-  readonly pool: Client;
-  readonly newClient: (options?: OfClient) => Client;
-  readonly addServer: (options?: OfServer) => Promise<PoolElement>;
+export interface ServedPool<H> {
+  readonly pool: Pool<H>;
+  readonly registrars: string[];
+  /** The servers' log entries with this event, unless they were given a `log`. */
+  readonly logged: (event: string) => Fields[];
+  readonly newClient: (options?: ConnectOptions) => Pool<H>;
+  readonly addServer: (options?: ServerOptions) => Promise<PoolElement>;
   /** Aborts the oldest server. */
   readonly removeOldest: () => Promise<void>;
   /** Starts another server, and ends the oldest. */
-  readonly replace: (how: 'abort' | 'drain', options?: OfServer) => Promise<void>;
+  readonly replace: (how: 'abort' | 'drain', options?: ServerOptions) => Promise<void>;
+  /** Starts a server of these handlers, and aborts the oldest. Later servers have these handlers too. */
+  readonly deploy: (handlers: object) => Promise<void>;
 }
 
-export type ServedPool<H> = RunningPool<Pool<H>, ServerOptions, ConnectOptions>;
+/** A busy machine must not fail a call. */
+const patient = { timeoutMs: 60_000, silenceTimeoutMs: 60_000 };
 
-/** A registrar, a server and a client of `rserpool/rpc`, which the end of the test stops. By default, all methods are served. */
-export function servedPool<H extends object>(
+/** A registrar, a server and a client, which the end of the test stops. By default, all methods are served. */
+export async function servedPool<H extends object>(
   handlers: H,
   options: ServerOptions = {},
 ): Promise<ServedPool<H>> {
-  return startPool(
-    (network, more) => serveAll(handlers, { ...network, ...options, ...more }),
-    (network, more) => connect<H>('Pool', { ...network, ...more }),
-  );
+  const registrars = [(await startRegistrar({ timers: {} })).asapAddress];
+  const { log, logged } = recordingLog();
+  const servers: PoolElement[] = [];
+  let deployed: object = handlers;
+  onTestFinished(async () => {
+    await Promise.all(servers.map((server) => server.abort()));
+  });
+  const addServer = async (more?: ServerOptions): Promise<PoolElement> => {
+    const server = await serveAll(deployed, { registrars, log, ...options, ...more });
+    servers.push(server);
+    return server;
+  };
+  const removeOldest = async (): Promise<void> => servers.shift()?.abort();
+  const replace = async (how: 'abort' | 'drain', more?: ServerOptions): Promise<void> => {
+    await addServer(more);
+    await servers.shift()?.[how]();
+  };
+  const deploy = (next: object): Promise<void> => {
+    deployed = next;
+    return replace('abort');
+  };
+  const newClient = (more?: ConnectOptions): Pool<H> => {
+    const client = connect<H>('Pool', { registrars, log: silent, ...patient, ...more });
+    onTestFinished(() => client.close());
+    return client;
+  };
+  await addServer();
+  return { pool: newClient(), registrars, logged, newClient, addServer, removeOldest, replace, deploy };
 }
 
 /** Serves the pool 'Pool' with all methods and the tests' state key, unless the options say otherwise. */
@@ -52,33 +79,12 @@ function methodsOf(handlers: object | null): string[] {
   return [...new Set([...own, ...methodsOf(Reflect.getPrototypeOf(handlers))])];
 }
 
-/** The part of `servedPool` that is the same for every entry point. */
-export async function startPool<Client extends Closable, OfServer, OfClient>(
-  startServer: (network: Network, options?: OfServer) => Promise<PoolElement>,
-  startClient: (network: Network, options?: OfClient) => Client,
-): Promise<RunningPool<Client, OfServer, OfClient>> {
-  const network = { registrars: [(await startRegistrar({ timers: {} })).asapAddress], log: silent };
-  const servers: PoolElement[] = [];
-  const addServer = async (options?: OfServer): Promise<PoolElement> => {
-    const server = await startServer(network, options);
-    servers.push(server);
-    return server;
+export function recordingLog(): { log: Log; logged: (event: string) => Fields[] } {
+  const entries: Fields[] = [];
+  return {
+    log: (level, event, fields) => void entries.push({ ...fields, level, event }),
+    logged: (event) => entries.filter((entry) => entry['event'] === event),
   };
-  onTestFinished(async () => {
-    await Promise.all(servers.map((server) => server.abort()));
-  });
-  const newClient = (options?: OfClient): Client => {
-    const client = startClient(network, options);
-    onTestFinished(() => client.close());
-    return client;
-  };
-  await addServer();
-  const replace = async (how: 'abort' | 'drain', options?: OfServer): Promise<void> => {
-    await addServer(options);
-    await servers.shift()?.[how]();
-  };
-  const removeOldest = async (): Promise<void> => servers.shift()?.abort();
-  return { pool: newClient(), newClient, addServer, removeOldest, replace };
 }
 
 /** Options of a call with a new key. Without a session, a call with steps needs one. */

@@ -1,5 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { connect, PoolElement, PoolUser, Registrar, serve, silent } from '../src/index.ts';
+import { PoolElement, PoolUser, Registrar } from '../src/index.ts';
+import { connect, serve, silent } from '../src/rpc/index.ts';
 
 afterEach(() => vi.unstubAllEnvs());
 
@@ -16,7 +17,7 @@ const guards = [
 const starts = [
   () => Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' }),
   () => PoolElement.register({ pool: 'P', registrars: [], serve: () => undefined }),
-  () => serve('P', { hello: () => 1 }, { registrars: [] }),
+  () => serve('P', { hello: () => 1 }, { methods: ['hello'], registrars: [] }),
   () => new PoolUser(),
   () => connect('P'),
 ];
@@ -39,7 +40,7 @@ test('an empty RSERPOOL_KEY does not leave the state of sessions readable', asyn
     }
   }
   vi.stubEnv('RSERPOOL_KEY', '');
-  await expect(serve('P', Counter, { registrars: [], log: silent })).rejects.toThrow(
+  await expect(serve('P', Counter, { methods: ['add'], registrars: [], log: silent })).rejects.toThrow(
     'RSERPOOL_KEY: expected',
   );
 });

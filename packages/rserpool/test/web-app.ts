@@ -1,7 +1,7 @@
 // Instances of a web app behind a balancer, without sockets.
 import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
-import { type Closable, type PageOptions, connect, type Pool } from 'rserpool/rpc/browser';
+import { type PageOptions, connect, type Pool } from 'rserpool/rpc/browser';
 import { type Call, CallError, handler, type HandlerOptions } from 'rserpool/rpc/handler';
 import { onTestFinished } from 'vitest';
 
@@ -108,7 +108,7 @@ export class Store extends Map<string, string> {
 
 export type Send = NonNullable<PageOptions['fetch']>;
 
-export interface WebApp<Client> {
+interface WebApp<Client> {
   readonly world: World;
   readonly send: Send;
   readonly open: (options?: PageOptions) => Client;
@@ -116,7 +116,6 @@ export interface WebApp<Client> {
 }
 
 type Route = (request: Request) => Promise<Response>;
-type RouteDefaults = Pick<HandlerOptions<object, unknown>, 'pool' | 'key' | 'methods' | 'context' | 'log'>;
 
 /**
  * An app of `rserpool/rpc/handler`, with pages of `rserpool/rpc/browser`.
@@ -127,23 +126,19 @@ export function appOf<H extends object = typeof App>(
   more: Partial<HandlerOptions<object, unknown>> = {},
   service: object = App,
 ): WebApp<Pool<H>> {
-  return startApp(instances, (defaults) => handler(service, { ...defaults, ...more }), connect<H>);
-}
-
-/** The part of `appOf` that is the same for every entry point. */
-export function startApp<Client extends Closable>(
-  instances: number,
-  newRoute: (defaults: RouteDefaults) => Route,
-  newPage: (url: string, options: PageOptions) => Client,
-): WebApp<Client> {
   const world = new World();
   const defaults = { pool: 'app', key, methods, context: world, log: () => undefined };
   const routes: Route[] = [];
   let requests = 0;
   const send: Send = (to, init) =>
-    (routes[requests++ % instances] ??= newRoute(defaults))(new Request(to, init));
-  const open = (options: PageOptions = {}): Client => {
-    const page = newPage(url, { timeoutMs: Infinity, silenceTimeoutMs: Infinity, fetch: send, ...options });
+    (routes[requests++ % instances] ??= handler(service, { ...defaults, ...more }))(new Request(to, init));
+  const open = (options: PageOptions = {}): Pool<H> => {
+    const page = connect<H>(url, {
+      timeoutMs: Infinity,
+      silenceTimeoutMs: Infinity,
+      fetch: send,
+      ...options,
+    });
     onTestFinished(() => page.close());
     return page;
   };

@@ -106,6 +106,15 @@ describe.each(['Node', 'browser'])('the %s client', (client) => {
     expect(await shop.add('tea', null as never)).toBe(1);
   });
 
+  test.each([
+    [{ idempotencyKey: 'a' }, "no option 'idempotencyKey'"],
+    [{ timeout: 5 }, "did you mean 'timeoutMs'?"],
+  ])('rejects the unknown option in %j, and makes no call', async (options, text) => {
+    const { shop } = await start(client);
+    await expect(async () => shop.add('tea', options as never)).rejects.toThrow(text);
+    expect(await shop.add('tea')).toBe(1);
+  });
+
   test('commits a stream up to the item at which its reader leaves', async () => {
     const { shop, world } = await start(client);
     expect(await itemsOf(shop.count(5), 2)).toEqual([1, 2]);

@@ -57,6 +57,15 @@ describe('behind a load balancer, with maxResendBytes', () => {
     },
   );
 
+  test("an owner's call is resent although its cookies change, and the hook runs at each instance", async () => {
+    let requests = 0;
+    const around = vi.fn((_: Call, next: () => Promise<unknown>) => next());
+    const { open, world } = resendingSiteOf(4, { around });
+    const pool = open({ headers: () => ({ cookie: `sid=1; seen=${++requests}` }) });
+    await pool.run({ steps: 3 }, withNewKey());
+    expect([around.mock.calls.length, world.acts, world.effects]).toEqual([4, 3, [0, 1, 2]]);
+  });
+
   test('a first search outlasts a lockstep with another client', async () => {
     vi.useFakeTimers({ toFake: ['performance'] });
     onTestFinished(() => void vi.useRealTimers());

@@ -31,3 +31,14 @@ test.each([
     await expect(call).rejects.toHaveProperty('code', code);
   },
 );
+
+test('a promise in place of a token is rejected', () => {
+  const page = appOf(1).open();
+  expect(() => page.session({ from: Promise.resolve('token') as never })).toThrow('must be of type string');
+});
+
+test('a text in place of the headers is rejected, and is not shown', () => {
+  expect(() => appOf(1).open({ headers: 'Bearer secret' as never })).toThrow(
+    /^the option 'headers' of connect must be of type object or function, got string$/,
+  );
+});

@@ -13,6 +13,8 @@ async function hang({ attempt, meta }: Call): Promise<void> {
   if (attempt === 1 && 'hangs' in meta) await new Promise(() => undefined);
 }
 
+const feed = { mayEnd: false, hasEnded: false };
+
 class Cart {
   id = randomUUID();
   items: string[] = [];
@@ -30,6 +32,30 @@ class Cart {
     await hang(call);
     if ('fails' in call.meta) throw new CallError('busy', 'try again');
   }
+  async work(_: undefined, call: CartCall): Promise<void> {
+    const cents = await this.quote(undefined, call);
+    for (const part of ['0', '1', '2']) {
+      await call.step(`part ${part}`, async (parent) => {
+        await call.context.charge({ cents }, { parent });
+        if (part === '1') await hang(call);
+      });
+      if (call.meta['failsAt'] === part) throw new CallError('no', 'as asked');
+    }
+  }
+  async *pages(_: undefined, { step, context }: CartCall): AsyncGenerator<number> {
+    await step('fee', (parent) => context.charge({ fee: 1 }, { parent }));
+    for (let page = 0; page < 3; page++) {
+      await step(`page ${page}`, (parent) => context.charge({ cents: 1 }, { parent }));
+      yield page;
+    }
+  }
+  /** It runs ahead of its reader. */
+  async *feed(_: undefined, call: CartCall): AsyncGenerator<number> {
+    await call.context.charge({ cents: 1 }, { key: call.key });
+    yield 1;
+    await until(() => feed.mayEnd);
+    feed.hasEnded = true;
+  }
 }
 
 async function shop(options?: ConnectOptions) {
@@ -38,7 +64,7 @@ async function shop(options?: ConnectOptions) {
     charge: (_: object, { key }: Call) => void charges.add(key),
     price: () => 10,
   });
-  const { newClient, replace } = await servedPool(Cart, { context: bank.pool });
+  const { newClient, replace } = await servedPool(Cart, { context: bank.pool, readAhead: ['feed'] });
   const pool = newClient(options);
   const from = await pool.session().save();
   return { pool, charges, tab: () => pool.session({ from }), crash: () => replace('abort') };
@@ -103,5 +129,52 @@ test('a try that a hook has repeated changes no later key', async () => {
     await cart.pay({ for: 'goods' }, { meta });
     await cart.pay({ for: 'postage' });
   }
+  expect(charges.size).toBe(2);
+});
+
+test.each([1, 2, 3])(
+  'a stream that continues behind item %i is charged for each, and so is the next',
+  async (at) => {
+    const { tab, charges, crash } = await shop();
+    const cart = tab();
+    expect(await all(cart.pages(), (count) => count === at && crash())).toEqual([0, 1, 2]);
+    expect(charges.size).toBe(4);
+    await all(cart.pages());
+    expect(charges.size).toBe(8);
+  },
+);
+
+test('a long call that reads another pool before its first step is charged once for each step', async () => {
+  const { tab, charges, crash } = await shop();
+  const worked = tab().work(undefined, { meta: { hangs: '' } });
+  await until(() => charges.size === 2);
+  await crash();
+  await worked;
+  expect(charges.size).toBe(3);
+});
+
+test('the next call has a new key after a call with steps has failed', async () => {
+  const { tab, charges } = await shop();
+  await tab().pay({});
+  for (let retries = 0; retries < 2; retries++) {
+    const cart = tab();
+    await expect(cart.work(undefined, { meta: { failsAt: '1' } })).rejects.toMatchObject({ code: 'no' });
+    await cart.pay({});
+  }
+  expect(charges.size).toBe(1 + 2 + 1);
+});
+
+test('the key behind a stream that was left does not depend on when its handler ends', async () => {
+  const { tab, charges } = await shop();
+  for (const endsFirst of [true, false]) {
+    Object.assign(feed, { mayEnd: false, hasEnded: false });
+    const cart = tab();
+    for await (const item of cart.feed()) if (item === 1) break;
+    feed.mayEnd = endsFirst;
+    await until(() => feed.hasEnded === endsFirst);
+    await cart.quote();
+    await cart.pay({});
+  }
+  feed.mayEnd = true;
   expect(charges.size).toBe(2);
 });

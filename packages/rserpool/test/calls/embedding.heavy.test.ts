@@ -102,3 +102,9 @@ test('a server listens for its signals only as long as it serves', async () => {
   await replace('drain', { signals: false });
   expect(process.listenerCount('SIGHUP')).toBe(listeners - 1);
 });
+
+test("the methods of Node's classes cannot be served", async () => {
+  await expect(servedPool(new Order(), { methods: ['add', 'removeAllListeners'] })).rejects.toThrow(
+    "expected names of methods, got 'removeAllListeners'",
+  );
+});

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@rserpool/testkit/until';
 import { expect, test } from 'vitest';
 import { CallError } from '../../src/rpc/index.ts';
 import type { Call } from '../../src/rpc/index.ts';
@@ -15,11 +16,30 @@ test('a handler that has returned is done, although its result cannot travel or 
   expect(await failureOf(pool.pay())).toEqual(['audit', true]);
 });
 
+test('deadline and cancellation reach the inner call of a step, and its effect is not denied', async () => {
+  const deadline = deferred<number>();
+  const pay = async (_: undefined, call: Call): Promise<void> => {
+    deadline.resolve(call.deadline);
+    await once(call.signal, 'abort');
+    hasPaid = true;
+  };
+  let hasPaid = false;
+  const bank = (await servedPool({ pay })).pool;
+  const { pool } = await servedPool({
+    buy: (_: undefined, call: Call) => call.step('pay', (parent) => bank.pay(undefined, { parent })),
+  });
+  const abort = new AbortController();
+  const bought = failureOf(pool.buy(undefined, { key: 'order', timeoutMs: 600_000, signal: abort.signal }));
+  expect(((await deadline.promise) - Date.now()) / 600_000).toBeCloseTo(1, 1);
+  abort.abort();
+  expect(await bought).toEqual(['aborted', undefined]);
+  await until(() => hasPaid);
+});
+
 class Counter {
   count = 0;
-  async add(how: 'well' | 'badly' | 'late', { signal }: Call): Promise<number> {
+  add(how: 'well' | 'badly'): number {
     this.count++;
-    if (how === 'late') await once(signal, 'abort');
     if (how === 'badly') throw new CallError('no', 'as told');
     return this.count;
   }

@@ -123,3 +123,19 @@ test('an upload that is too large to be sent again fails with its server', async
     undefined,
   ]);
 });
+
+test('a stream that times out commits nothing', async () => {
+  class Meter {
+    count = 0;
+    async *run(): AsyncGenerator<number> {
+      for (;;) yield await turn(++this.count);
+    }
+    view(): number {
+      return this.count;
+    }
+  }
+  const meter = (await servedPool(Meter)).pool.session();
+  await meter.view();
+  const [code] = await failureOf(all(meter.run(undefined, { timeoutMs: 50 })));
+  expect([code, await meter.view()]).toEqual(['timeout', 0]);
+});

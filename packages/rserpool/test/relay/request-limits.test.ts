@@ -8,7 +8,8 @@ const route = handler(
   { pool: 'counters', methods: ['count'], key: '7'.repeat(64) },
 );
 const nested = (depth: number): string => '['.repeat(depth) + ']'.repeat(depth);
-const bodyWith = (members: object): string => JSON.stringify({ id: 'a', tries: 0, input: '[]', ...members });
+const bodyWith = (members: object): string =>
+  JSON.stringify({ id: 'a', run: 'b', tries: 0, input: '[]', ...members });
 
 function post(body: string | AsyncIterable<Uint8Array>): Promise<Response> {
   const headers = { 'content-type': requestType };

@@ -6,8 +6,7 @@ import { startRegistrar } from '../../../pool/test/world.ts';
 import type { PoolElement } from '../../src/index.ts';
 import { CallError, connect, liveStream, serve, silent } from '../../src/rpc/index.ts';
 import type { Call, ClientHook, ConnectOptions, ServeOptions } from '../../src/rpc/index.ts';
-import { key } from '../rpc-world.ts';
-import { recordingLog } from '../step-support.ts';
+import { key, recordingLog } from '../calls-world.ts';
 
 interface Server {
   /** Never resolves. */

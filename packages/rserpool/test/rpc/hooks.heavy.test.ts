@@ -5,8 +5,7 @@ import { until } from '@rserpool/testkit/until';
 import { describe, expect, test } from 'vitest';
 import { CallError } from '../../src/rpc/index.ts';
 import type { Call } from '../../src/rpc/index.ts';
-import { all, failureOf } from '../calls-world.ts';
-import { rpcPool } from '../rpc-world.ts';
+import { all, failureOf, servedPool } from '../calls-world.ts';
 import { errorOf, unavailable } from '../step-support.ts';
 
 type Hook = (call: unknown, next: () => Promise<unknown>) => unknown;
@@ -31,7 +30,7 @@ describe.each([
   ['client', 'invalid-argument'],
 ])('a hook of a %s', (side, code) => {
   const hooked = async (around: Hook | Hook[], keys?: string[]) => {
-    const { pool, newClient } = await rpcPool(stockOf(keys), side === 'server' ? { around } : {});
+    const { pool, newClient } = await servedPool(stockOf(keys), side === 'server' ? { around } : {});
     return side === 'server' ? pool : newClient({ around });
   };
 
@@ -124,7 +123,7 @@ test("a server hook's value cannot hide a handler that is still running, so a re
   }
   const around: Hook = (_, next) =>
     Promise.race([next(), new Promise((resolve) => (giveUp = () => resolve('pending')))]);
-  const order = (await rpcPool(Order, { around })).pool.session();
+  const order = (await servedPool(Order, { around })).pool.session();
   const error = await errorOf(order.pay());
   expect([error.message, error.unfinished]).toEqual([expect.stringContaining('still running'), true]);
   expect(await order.pay()).toBe('paid');
@@ -141,7 +140,7 @@ describe('a client hook that waits', () => {
   ])('%s ends at the timeout, the signal or close()', async (_, stall, done) => {
     let onWait = (): void => undefined;
     const report: Hook = (_call, next) => next().finally(() => onWait());
-    const { newClient, pool } = await rpcPool(stockOf());
+    const { newClient, pool } = await servedPool(stockOf());
     await pool.reserve();
     const stock = newClient({ around: [stall, report] });
     const waits = (): Promise<void> => (done ? new Promise((resolve) => (onWait = resolve)) : setImmediate());
@@ -169,7 +168,7 @@ describe('a client hook that waits', () => {
       }
     }
     let lateNext: (() => Promise<unknown>) | undefined;
-    const { newClient } = await rpcPool(Counter);
+    const { newClient } = await servedPool(Counter);
     const counter = newClient({
       around: (_, next) => (lateNext === undefined ? ((lateNext = next), never()) : next()),
     }).session();
@@ -179,7 +178,7 @@ describe('a client hook that waits', () => {
   });
 
   test("ends when its session is closed, and another session's does not", async () => {
-    const { newClient } = await rpcPool(
+    const { newClient } = await servedPool(
       class {
         view(): string {
           return 'seen';
@@ -208,7 +207,7 @@ test("retries of a client hook share the call's timeoutMs, and report that it is
       if ((error as CallError).code !== 'unfinished') retriesLeft = Math.min(retriesLeft, 5) - 1;
       return retriesLeft > 0 ? retry(call, next) : 'gave up';
     });
-  const order = (await rpcPool(Order)).newClient({ around: retry }).session();
+  const order = (await servedPool(Order)).newClient({ around: retry }).session();
   expect(await errorOf(order.pay(undefined, { signal: controller.signal }))).toMatchObject({
     code: 'aborted',
     unfinished: true,
@@ -219,7 +218,7 @@ test("retries of a client hook share the call's timeoutMs, and report that it is
 });
 
 test('a client hook still sees the timeout of its try, and can return a fallback', async () => {
-  const { newClient } = await rpcPool({ slow: never }, { drainTimeoutMs: 0 });
+  const { newClient } = await servedPool({ slow: never }, { drainTimeoutMs: 0 });
   const client = newClient({
     around: (_, next) => next().catch((error: unknown) => (error as CallError).code),
   });

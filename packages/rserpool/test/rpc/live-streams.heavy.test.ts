@@ -6,7 +6,7 @@ import { connect } from '../../src/rpc/browser.ts';
 import { handler } from '../../src/rpc/handler.ts';
 import { liveStream, silent } from '../../src/rpc/index.ts';
 import type { Call, ServeOptions } from '../../src/rpc/index.ts';
-import { key, rpcPool } from '../rpc-world.ts';
+import { key, servedPool } from '../calls-world.ts';
 
 class Bus extends EventEmitter {
   subscriptions = 0;
@@ -50,7 +50,7 @@ interface Site {
 }
 
 async function nodeSite(service: object, options: Options): Promise<Site> {
-  const { pool, deploy } = await rpcPool(service, options);
+  const { pool, deploy } = await servedPool(service, options);
   return { client: pool as unknown as Client, failOver: () => deploy(service) };
 }
 
@@ -189,7 +189,7 @@ test.each([
   ['afterStep', "steps cannot be used in a call with 'liveStream'"],
   ['withoutCall', "expected the handler's second parameter"],
 ] as const)('a wrong use fails in the first run: %s', async (method, text) => {
-  const { pool } = await rpcPool(Misuse);
+  const { pool } = await servedPool(Misuse);
   const read = async (): Promise<void> => {
     for await (const item of pool.session()[method]()) expect(item).toBe('snapshot');
   };
@@ -210,7 +210,7 @@ test.each([
       yield* events;
     },
   };
-  const { pool, deploy } = await rpcPool(service, { context: bus });
+  const { pool, deploy } = await servedPool(service, { context: bus });
   const got: unknown[] = [];
   const outcome = (async () => {
     for await (const item of pool.alerts()) {

@@ -1,11 +1,10 @@
 // `rserpool/rpc` ignores no argument.
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import * as root from '../../src/index.ts';
 import { handler } from '../../src/rpc/handler.ts';
 import * as rpc from '../../src/rpc/index.ts';
 import { testPool } from '../../src/rpc/testing.ts';
-import { failureOf } from '../calls-world.ts';
-import { key, rpcPool } from '../rpc-world.ts';
+import { failureOf, key, servedPool } from '../calls-world.ts';
 
 class Cart {
   items: string[] = [];
@@ -31,7 +30,7 @@ async function messageOf(work: () => unknown): Promise<string> {
   return (error as Error).message;
 }
 
-test('the entry point has seven values, and shares the classes of the root', () => {
+test('the entry point has seven values, and shares the Registrar of the root', () => {
   expect(Object.keys(rpc).sort()).toEqual([
     'CallError',
     'Registrar',
@@ -41,7 +40,7 @@ test('the entry point has seven values, and shares the classes of the root', () 
     'serve',
     'silent',
   ]);
-  expect([rpc.CallError, rpc.Registrar]).toEqual([root.CallError, root.Registrar]);
+  expect(rpc.Registrar).toBe(root.Registrar);
 });
 
 describe.each(Object.entries(entries))('%s', (name, start) => {
@@ -85,7 +84,7 @@ test('options that are inherited, or are no object of options, are rejected', as
 });
 
 test('a call, a session and saveSession reject what they would ignore', async () => {
-  const { pool } = await rpcPool(Cart);
+  const { pool } = await servedPool(Cart);
   const cart = pool.session();
   const signal = AbortSignal.abort();
   const mistakes: [() => unknown, string][] = [
@@ -109,27 +108,21 @@ test('a call, a session and saveSession reject what they would ignore', async ()
 
 test('sessions never share a served instance', async () => {
   const cart = new Cart();
-  const { newClient } = await rpcPool(cart, { methods: ['add'], maxConcurrentCalls: 1 });
+  const { newClient } = await servedPool(cart, { methods: ['add'], maxConcurrentCalls: 1 });
   const pool = newClient() as unknown as rpc.Pool<typeof Cart> & rpc.Pool<Cart>;
   for (const item of ['tea', 'cup'])
     expect(await failureOf(pool.session().add(item))).toEqual(['no-state', false]);
   expect(await pool.add('pot')).toEqual(['pot']);
 });
 
-test('a released client can call an object in a session, as gateways and the command do for every service', async () => {
-  const { registrars } = await rpcPool({ hello: () => 'Hello' });
-  await using client = root.connect<new () => { hello(): string }>('Pool', { registrars });
-  expect(await client.session().hello()).toBe('Hello');
-});
-
 test("the built-in 'save' rejects a wrong option, and a class's own takes any input", async () => {
-  const cart = (await rpcPool(Cart)).pool.session();
+  const cart = (await servedPool(Cart)).pool.session();
   for (const options of [{ frsh: true }, { fresh: 'yes' }, true])
     expect(await failureOf(cart.save(options as never))).toEqual(['invalid-argument', false]);
   expect(await cart.save({ fresh: true, abandon: undefined })).not.toBe(
     await cart.save({}).then(() => cart.save({ fresh: true })),
   );
-  const { pool } = await rpcPool(
+  const { pool } = await servedPool(
     class {
       save(text: string): string {
         return text;
@@ -141,7 +134,7 @@ test("the built-in 'save' rejects a wrong option, and a class's own takes any in
 
 test('a migration cannot return the new state', async () => {
   const restore = async (migrate: (state: object) => unknown): Promise<unknown> => {
-    const { pool, deploy } = await rpcPool(Cart, { migrate });
+    const { pool, deploy } = await servedPool(Cart, { migrate });
     const cart = pool.session();
     await cart.add('tea');
     await deploy(Cart);
@@ -155,23 +148,6 @@ test('a class needs a state key on loopback too', async () => {
   expect(await messageOf(() => entries.serve({ key: undefined, environment: false }))).toContain(
     'openssl rand',
   );
-});
-
-test('RSERPOOL_COMPATIBILITY has no effect', async () => {
-  vi.stubEnv('RSERPOOL_COMPATIBILITY', '0.1');
-  onTestFinished(() => void vi.unstubAllEnvs());
-  const { pool } = await rpcPool({ echo: (value: Map<Date, bigint>) => value });
-  const value = new Map([[new Date(0), 1n]]);
-  expect(await pool.echo(value)).toEqual(value);
-  // Each reader of the variable rejects this value.
-  vi.stubEnv('RSERPOOL_COMPATIBILITY', 'wrong');
-  vi.stubEnv('RSERPOOL_TLS_PSK_FILE', undefined); // the mode `tls` sets it, but a test pool's registrar has no key
-  await using tested = await testPool(Cart, {
-    methods: ['add'],
-    environment: true,
-    client: { environment: true },
-  });
-  expect(await tested.session().add('tea')).toEqual(['tea']);
 });
 
 test('testPool moves a session after each call, and survives a crash of its servers', async () => {

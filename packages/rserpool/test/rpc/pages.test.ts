@@ -5,8 +5,8 @@ import type { PageOptions, Pool, SessionStore } from '../../src/rpc/browser.ts';
 import { handler } from '../../src/rpc/handler.ts';
 import type { Call, HandlerOptions } from '../../src/rpc/handler.ts';
 import { silent } from '../../src/rpc/index.ts';
-import { all } from '../calls-world.ts';
-import { key, notPlain } from '../rpc-world.ts';
+import { all, key } from '../calls-world.ts';
+import { notPlain } from './not-plain.ts';
 
 const url = 'http://localhost/api';
 

@@ -6,7 +6,7 @@ import { PoolUser, preSharedKeyTls } from '../../src/index.ts';
 import { serve, silent } from '../../src/rpc/index.ts';
 import type { Call, Log } from '../../src/rpc/index.ts';
 import { testPool } from '../../src/rpc/testing.ts';
-import { key, rpcPool } from '../rpc-world.ts';
+import { key, servedPool } from '../calls-world.ts';
 
 afterEach(() => vi.unstubAllEnvs());
 
@@ -63,7 +63,7 @@ test('a process with TLS says that its registrar needs TLS too', async () => {
 
 test('both sides advise connect to a message client at an RPC pool', async () => {
   const [server, client] = [warningLog(), warningLog()];
-  const { registrars } = await rpcPool(Counter, { log: server.log });
+  const { registrars } = await servedPool(Counter, { log: server.log });
   await using user = new PoolUser({ registrars, log: client.log });
   const session = await user.openSession('Pool');
   session.request('hello').catch(() => undefined);
@@ -86,7 +86,7 @@ test.each([
     }
   }
   const shared = { methods: ['name'], policy: { name: 'round-robin' }, log: silent } as const;
-  const { registrars, newClient } = await rpcPool(Who, { ...shared, context: 'first' });
+  const { registrars, newClient } = await servedPool(Who, { ...shared, context: 'first' });
   const second = await serve('Pool', Who, { ...shared, registrars, key: secondKey, context: 'second' });
   onTestFinished(() => second.abort());
   const { warnings, log } = warningLog();

@@ -1,12 +1,10 @@
 // Steps in `rserpool/rpc`.
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { connect as releasedConnect, serve as releasedServe } from '../../src/index.ts';
 import { CallError, silent } from '../../src/rpc/index.ts';
 import type { Call, StepOptions } from '../../src/rpc/index.ts';
 import { testPool } from '../../src/rpc/testing.ts';
-import { all } from '../calls-world.ts';
-import { key, rpcPool } from '../rpc-world.ts';
+import { all, servedPool } from '../calls-world.ts';
 import { errorOf, unavailable } from '../step-support.ts';
 
 /** A class whose method `run` has this body. */
@@ -33,7 +31,7 @@ describe('after a step', () => {
     undefined,
   ])('%s leaves the call unfinished, and the fixed handler resumes it', async (thrown: unknown) => {
     const { keys, charge } = ledger();
-    const { pool, deploy, logged } = await rpcPool(
+    const { pool, deploy, logged } = await servedPool(
       orderOf(async (call) => {
         await charge(call);
         throw thrown;
@@ -52,7 +50,7 @@ describe('after a step', () => {
     const { keys, charge } = ledger();
     const body = (call: Call) =>
       charge(call).then(() => Promise.reject(new CallError('declined', 'Declined.')));
-    const order = (await rpcPool(orderOf(body))).pool.session();
+    const order = (await servedPool(orderOf(body))).pool.session();
     expect((await errorOf(order.run())).unfinished).toBeUndefined();
     await errorOf(order.run());
     expect(new Set(keys).size).toBe(2);
@@ -61,7 +59,9 @@ describe('after a step', () => {
 
 test('a discarded run releases what it holds', async () => {
   let releases = 0;
-  const { pool } = await rpcPool(orderOf((call) => call.step('ship', unavailable).finally(() => releases++)));
+  const { pool } = await servedPool(
+    orderOf((call) => call.step('ship', unavailable).finally(() => releases++)),
+  );
   expect((await errorOf(pool.session().run())).code).toBe('unfinished');
   expect(releases).toBe(1);
 });
@@ -70,7 +70,7 @@ test('a step whose result was rejected runs again with its key', async () => {
   const keys: string[] = [];
   const version = (result: unknown) =>
     orderOf((call) => call.step('ship', (step) => (keys.push(step.key), result)));
-  const { pool, deploy } = await rpcPool(version(new Response('down', { status: 500 })));
+  const { pool, deploy } = await servedPool(version(new Response('down', { status: 500 })));
   const order = pool.session();
   expect((await errorOf(order.run())).message).toContain("use 'await response.json()'");
   await deploy(version('shipped'));
@@ -91,68 +91,49 @@ test.each<[string, () => Error, string]>([
   let refunds = 0;
   const body = (call: Call) =>
     call.step('ship', () => Promise.reject(make())).catch(() => call.step('refund', () => refunds++));
-  const error = await errorOf((await rpcPool(orderOf(body))).pool.session().run());
+  const error = await errorOf((await servedPool(orderOf(body))).pool.session().run());
   expect([error.code, refunds]).toEqual(['unfinished', 0]);
   expect(error.message).toContain(reason);
 });
 
 test("a plain CallError is terminal, also another pool's and one that a step rethrows", async () => {
-  const { pool: bank } = await rpcPool({ charge: () => Promise.reject(declined()) });
+  const { pool: bank } = await servedPool({ charge: () => Promise.reject(declined()) });
   const body = (call: Call) =>
     call
       .step('charge', (step) => bank.charge(undefined, { parent: step }))
       .catch((first: unknown) => call.step('again', () => Promise.reject(first as Error)))
       .catch((second: unknown) => (second as CallError).code);
-  expect(await (await rpcPool(orderOf(body))).pool.session().run()).toBe('declined');
+  expect(await (await servedPool(orderOf(body))).pool.session().run()).toBe('declined');
 });
 
 describe('a stateless call with steps', () => {
   test('starts none without a key, and runs with a key or a parent', async () => {
     const { keys, charge } = ledger();
-    const { pool: bank } = await rpcPool({ pay: (_: undefined, call: Call) => charge(call) });
+    const { pool: bank } = await servedPool({ pay: (_: undefined, call: Call) => charge(call) });
     const error = await errorOf(bank.pay());
     expect([error.code, await error.done, keys]).toEqual(['failed', false, []]);
     expect(error.message).toContain('the same key in each retry');
     expect(await bank.pay(undefined, { key: 'order-7' })).toBe(1);
-    const { pool } = await rpcPool(
+    const { pool } = await servedPool(
       orderOf((call) => call.step('pay', (step) => bank.pay(undefined, { parent: step }))),
     );
     expect(await pool.session().run()).toBe(2);
   });
 
   test('that lacks its parent leaves the outer call unfinished', async () => {
-    const { pool: bank } = await rpcPool({ pay: (_: undefined, call: Call) => call.step('charge', () => 1) });
-    const { pool } = await rpcPool(orderOf((call) => call.step('pay', () => bank.pay())));
-    expect((await errorOf(pool.session().run())).code).toBe('unfinished');
-  });
-
-  test('continues without a key if a server of the released entry point has begun it', async () => {
-    const { keys, charge } = ledger();
-    let onShip = (): Promise<unknown> => Promise.resolve();
-    const shop = {
-      async buy(_: undefined, call: Call) {
-        await charge(call);
-        await call.step('ship', () => onShip().then(() => undefined));
-        return 'bought';
-      },
-    };
-    const { registrars } = await rpcPool(shop, { policy: { name: 'priority', priority: 1 } });
-    const shared = { registrars, log: silent };
-    const old = await releasedServe('Pool', shop, {
-      ...shared,
-      key,
-      policy: { name: 'priority', priority: 2 },
+    const { pool: bank } = await servedPool({
+      pay: (_: undefined, call: Call) => call.step('charge', () => 1),
     });
-    onTestFinished(() => old.abort());
-    onShip = () => old.abort();
-    await using client = releasedConnect<typeof shop>('Pool', shared);
-    expect(await client.buy()).toBe('bought');
-    expect(keys).toHaveLength(1);
+    const { pool } = await servedPool(orderOf((call) => call.step('pay', () => bank.pay())));
+    expect((await errorOf(pool.session().run())).code).toBe('unfinished');
   });
 
   test('fails before its first step if the server has no state key', async () => {
     const { keys, charge } = ledger();
-    const { pool } = await rpcPool({ pay: (_: undefined, call: Call) => charge(call) }, { key: undefined });
+    const { pool } = await servedPool(
+      { pay: (_: undefined, call: Call) => charge(call) },
+      { key: undefined },
+    );
     expect((await errorOf(pool.pay(undefined, { key: 'order-7' }))).message).toContain('RSERPOOL_KEY');
     expect(keys).toEqual([]);
   });
@@ -177,7 +158,7 @@ test.each([
   ],
 ])('nesting %s fails before the inner function runs', async (_, body) => {
   const inner = vi.fn();
-  const { pool } = await rpcPool(orderOf((call) => body(call, inner)));
+  const { pool } = await servedPool(orderOf((call) => body(call, inner)));
   expect((await errorOf(pool.session().run())).message).toContain(
     "step 'inner' starts inside the function of step 'outer'",
   );
@@ -203,7 +184,9 @@ test.each([
   [25, { keyTtlMs: undefined }, 'reconciliation-required'],
   [25, { keyTtlMs: Infinity }, 'unfinished'],
 ])('a step that is resumed after %i hours with %o fails with %s', async (hours, options, code) => {
-  const order = (await rpcPool(orderOf((call) => call.step('charge', unavailable, options)))).pool.session();
+  const order = (
+    await servedPool(orderOf((call) => call.step('charge', unavailable, options)))
+  ).pool.session();
   await errorOf(order.run());
   const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + hours * 3_600_000);
   onTestFinished(() => now.mockRestore());
@@ -214,7 +197,7 @@ test.each([[{ attempts: 3 }], [3], [new Map()]])(
   'a step with the options %o does not start',
   async (options) => {
     const { keys, charge } = ledger();
-    const { pool } = await rpcPool(orderOf((call) => charge(call, options as StepOptions)));
+    const { pool } = await servedPool(orderOf((call) => charge(call, options as StepOptions)));
     expect((await errorOf(pool.session().run())).message).toContain("step 'charge'");
     expect(keys).toEqual([]);
   },
@@ -222,25 +205,12 @@ test.each([[{ attempts: 3 }], [3], [new Map()]])(
 
 test('a Call is no parent, and has no checkpoints', async () => {
   const charge = vi.fn();
-  const { pool: bank } = await rpcPool({ charge: () => void charge() });
-  const { pool } = await rpcPool({
+  const { pool: bank } = await servedPool({ charge: () => void charge() });
+  const { pool } = await servedPool({
     pay: (_: undefined, call: Call) => bank.charge(undefined, { parent: call as never }),
     commit: (_: undefined, call: Call) => call.checkpoint(),
   });
   expect((await errorOf(pool.pay())).message).toContain('expected a step, got a Call');
   expect((await errorOf(pool.commit())).message).toContain("no 'checkpoint' in 'rserpool/rpc'");
   expect(charge).not.toHaveBeenCalled();
-});
-
-test('a Call has these members, and gains no more', async () => {
-  const namesOf = (object: object | null): string[] =>
-    object === null || object === Object.prototype
-      ? []
-      : [...Object.getOwnPropertyNames(object), ...namesOf(Reflect.getPrototypeOf(object))];
-  const { pool } = await rpcPool({
-    names: (_: undefined, call: Call) => [...new Set(namesOf(call))].sort().join(' '),
-  });
-  expect(await pool.names()).toMatchInlineSnapshot(
-    `"attempt beginRun checkpoint constructor context countInner countInnerEffects deadline hasEffects hasReadReceived identity innerOrder innerSignal key keyOfInner leftMs meta method onCancel onCredit onDeparture onPart outlives pool received sendAll signal step stream"`,
-  );
 });

@@ -4,8 +4,8 @@ import { runInNewContext } from 'node:vm';
 import { describe, expect, test } from 'vitest';
 import { CallError } from '../../src/rpc/index.ts';
 import type { Call } from '../../src/rpc/index.ts';
-import { all } from '../calls-world.ts';
-import { Decimal, notPlain, rpcPool } from '../rpc-world.ts';
+import { all, servedPool } from '../calls-world.ts';
+import { Decimal, notPlain } from './not-plain.ts';
 import { errorOf } from '../step-support.ts';
 
 /** Has the value at each place from which one can leave a server. */
@@ -48,7 +48,7 @@ async function* partsOf(value: unknown): AsyncGenerator {
 
 test('every place rejects what would arrive as something else', async () => {
   let make: () => unknown;
-  const { pool } = await rpcPool(classOf(() => make()));
+  const { pool } = await servedPool(classOf(() => make()));
   const places = {
     input: ['invalid-argument', () => pool.session().echo(make())],
     upload: ['invalid-argument', () => pool.session().count(partsOf(make()))],
@@ -80,7 +80,7 @@ describe.each([
   ['data of another realm', () => runInNewContext('({ list: [{ a: 1 }] })') as unknown],
 ])('%s', (_, make) => {
   test('passes at every place', async () => {
-    const session = (await rpcPool(classOf(make))).pool.session();
+    const session = (await servedPool(classOf(make))).pool.session();
     await session.field();
     const arrived = [
       await session.echo(make()),
@@ -106,7 +106,7 @@ test('a class whose defaults are no plain data is rejected at startup', async ()
       return undefined;
     }
   }
-  await expect(rpcPool(Cart)).rejects.toThrow('this.line is an instance of Line');
+  await expect(servedPool(Cart)).rejects.toThrow('this.line is an instance of Line');
 });
 
 test('an error whose data is rejected does not finish a call with steps', async () => {
@@ -117,7 +117,7 @@ test('an error whose data is rejected does not finish a call with steps', async 
       throw new CallError('too-late', 'Too late.', { data: new Decimal() });
     }
   }
-  const order = (await rpcPool(Order)).pool.session();
+  const order = (await servedPool(Order)).pool.session();
   const errors = [await errorOf(order.pay()), await errorOf(order.pay())];
   expect(errors.map(({ code, unfinished }) => [code, unfinished])).toEqual([
     ['not-data', true],
@@ -127,7 +127,7 @@ test('an error whose data is rejected does not finish a call with steps', async 
 });
 
 test('an upload that one call has used is not sent empty by another', async () => {
-  const { pool } = await rpcPool({
+  const { pool } = await servedPool({
     put: (parts: AsyncIterable<unknown>) => all(parts),
     ignore: (parts: AsyncIterable<unknown>) => typeof parts,
     reject: (parts: AsyncIterable<unknown>) => Promise.reject(new CallError('busy', typeof parts)),
@@ -148,7 +148,7 @@ test('an upload that one call has used is not sent empty by another', async () =
 });
 
 test('a stream with another reader is no upload', async () => {
-  const { pool } = await rpcPool({ put: (parts: AsyncIterable<unknown>) => all(parts) });
+  const { pool } = await servedPool({ put: (parts: AsyncIterable<unknown>) => all(parts) });
   const [watched, piped, ended, paused] = [1, 2, 3, 4].map(() => Readable.from(['a', 'b'])) as [
     Readable,
     Readable,
@@ -165,7 +165,7 @@ test('a stream with another reader is no upload', async () => {
 });
 
 test("a handler's second loop over its upload fails, and a loop after a first chunk does not", async () => {
-  const { pool } = await rpcPool({
+  const { pool } = await servedPool({
     twice: (parts: AsyncIterable<unknown>) => all(parts).then(() => all(parts)),
     sniff: async (parts: AsyncIterable<unknown>) => [
       (await parts[Symbol.asyncIterator]().next()).value as unknown,

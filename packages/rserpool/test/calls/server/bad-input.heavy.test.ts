@@ -1,11 +1,14 @@
+// A client that writes the messages of calls itself, and makes mistakes.
 import { once } from 'node:events';
 import { until } from '@rserpool/testkit/until';
-import { expect, onTestFinished, test } from 'vitest';
-import { connect, serve } from '../../../src/rpc/index.ts';
-import { newUser, startRegistrar } from '../../../../pool/test/world.ts';
-import { key } from '../../calls-world.ts';
+import { expect, test } from 'vitest';
+import { never } from '../../../../pool/src/waiting.ts';
+import { newUser } from '../../../../pool/test/world.ts';
+import { silent } from '../../../src/rpc/index.ts';
+import { servedPool, type ServerOptions } from '../../calls-world.ts';
 
-const hello = { type: 'hello', session: 'x', hasState: true, state: 0, workingMs: 1_000 };
+const mebibyte = 1_048_576;
+const hello = { type: 'hello', version: 6, session: 'x', hasState: false, state: 0, workingMs: 600_000 };
 const call = { type: 'call', id: 1, method: 'add', attempt: 1, received: 0, taken: 0 };
 
 class Counter {
@@ -14,50 +17,63 @@ class Counter {
     return ++this.count;
   }
   wait(): Promise<void> {
-    return new Promise(() => undefined);
+    return never();
   }
 }
 
-async function serveCounters(): Promise<{ registrars: string[] }> {
-  const registrar = await startRegistrar();
-  const options = { registrars: [registrar.asapAddress], log: () => undefined };
-  const element = await serve('TestPool', Counter, { ...options, methods: ['add', 'wait'], key });
-  onTestFinished(() => element.abort());
-  return options;
+async function start(handlers: object = Counter, options: ServerOptions = {}) {
+  const { pool, registrars } = await servedPool(handlers as typeof Counter, options);
+  const stranger = await newUser([], { registrars, log: silent }).openSession('Pool');
+  const greet = async (): Promise<void> => {
+    const reply = await stranger.request(JSON.stringify(hello));
+    expect(JSON.parse(reply.text())).toMatchObject({ type: 'welcome', version: 6 });
+  };
+  return { pool, stranger, greet };
 }
 
 test.each([
-  ['text', ['hello?']],
-  ['calls with a broken input', [JSON.stringify(hello), `${JSON.stringify(call)}\n{`]],
-  ['a state that it does not have', [JSON.stringify({ ...hello, state: 5 })]],
-])('a client that sends %s is sent away, and others notice nothing', async (_, messages) => {
-  const options = await serveCounters();
-  const counters = connect<typeof Counter>('TestPool', options);
-  onTestFinished(() => counters.close());
-  const counter = counters.session();
+  ['text instead of a greeting', false, 'hello?'],
+  ['a greeting with a state that it does not have', false, JSON.stringify({ ...hello, state: 5 })],
+  ['text after its greeting', true, 'hello?'],
+  ['a call with a broken input', true, `${JSON.stringify(call)}\n{`],
+  ['a call with a negative number', true, JSON.stringify({ ...call, id: -1 })],
+])('a client that sends %s is sent away, and others notice nothing', async (_, greets, message) => {
+  const { pool, stranger, greet } = await start();
+  const counter = pool.session();
   await counter.add();
-  const stranger = await newUser([], options).openSession('TestPool');
+  if (greets) await greet();
   const left = once(stranger, 'disconnect');
-  for (const message of messages) await stranger.send(message);
+  await stranger.send(message);
   expect(await left).toMatchObject([{ reason: 'rejected' }]);
   expect(await counter.add()).toBe(2);
 });
 
-test('a server stops reading from a client that sends more calls than it can run', async () => {
-  const options = await serveCounters();
-  const stranger = await newUser([], options).openSession('TestPool');
-  await stranger.send(JSON.stringify(hello));
-  await stranger.send(JSON.stringify({ ...call, method: 'wait' }));
-  let sent = 0;
+/** The send and receive buffers of the transport hold calls that the server has not read: 2 MiB over SCTP, and over TCP what the kernel grants. */
+const maxBufferedBytes = 8 * mebibyte;
+
+// The limits are `maxWaitingBytes` and `maxWaitingBytesBesideReaders` of the call engine's client-link.ts. The second applies here because
+// the first call of a session waits until the client acknowledges the new state, which this one never does.
+test.each([
+  [4, 'a handler', new Counter(), undefined],
+  [32, 'an acknowledgement', Counter, 1],
+])('a server stops reading when %i MiB of calls wait for %s', async (limit, _, handlers, session) => {
+  const { stranger, greet } = await start(handlers, { maxConcurrentCalls: 1, maxQueuedCalls: 100_000 });
+  await greet();
+  if (session !== undefined) await stranger.send(JSON.stringify({ type: 'open', session }));
+  await stranger.send(JSON.stringify({ ...call, session, method: 'wait' }));
+  const input = JSON.stringify('x'.repeat(10_000));
+  const countedBytesOfCall = input.length + 512;
+  let sentBytes = 0;
   let isBlocked = false;
   void (async () => {
     for (let id = 2; ; id++) {
       const timer = setTimeout(() => (isBlocked = true), 500);
-      await stranger.send(`${JSON.stringify({ ...call, id })}\n"${'x'.repeat(10_000)}"`);
+      await stranger.send(`${JSON.stringify({ ...call, session, id })}\n${input}`);
       clearTimeout(timer);
-      sent++;
+      isBlocked = false;
+      sentBytes += countedBytesOfCall;
     }
   })().catch(() => undefined); // the end of the test closes the session
-  await until(() => isBlocked);
-  expect(sent * 10_000).toBeLessThan(20 * 1_048_576);
+  await until(() => isBlocked && sentBytes > limit * mebibyte);
+  expect(sentBytes).toBeLessThan(limit * mebibyte + maxBufferedBytes);
 });

@@ -61,3 +61,8 @@ test('a code that is not a string causes a warning', () => {
   expect(new CallError(404 as never, 'm').code).toBe(404);
   expect(String(warn.mock.calls[0]?.[0])).toContain('must be a string');
 });
+
+test('an unfinished call says how to resume it', async () => {
+  const { order } = await servedOrder((call) => call.step('ship', unavailable));
+  await expect(order.run()).rejects.toThrow('once the cause is resolved, repeat it to resume it');
+});

@@ -1,10 +1,15 @@
+// The tries of a client's hooks: those that a hook repeats, leaves behind, or starts too late.
 import { once } from 'node:events';
+import { Readable } from 'node:stream';
+import { setImmediate as turn } from 'node:timers/promises';
+import { until } from '@rserpool/testkit/until';
 import { describe, expect, test, vi } from 'vitest';
-import { CallError } from '../../src/index.ts';
-import type { Call, ClientHook } from '../../src/index.ts';
-import { deferred } from '../../../pool/src/waiting.ts';
-import { errorOf, unavailable } from '../step-support.ts';
-import { servedOrder, servedPool } from './deprecated-world.ts';
+import { CallError } from '../../../src/rpc/index.ts';
+import type { Call, ClientHook } from '../../../src/rpc/index.ts';
+import { deferred } from '../../../../pool/src/waiting.ts';
+import { timeoutsByHand } from '../../../../pool/test/world.ts';
+import { all, failureOf, servedPool } from '../../calls-world.ts';
+import { errorOf, servedOrder, unavailable } from '../../step-support.ts';
 
 /** Applies a hook to the first call only. */
 function firstOnly(hook: ClientHook): ClientHook {
@@ -17,7 +22,7 @@ function failAt(timeout: Promise<void>): ClientHook {
 
 const retry: ClientHook = (_, next) => next().catch(next);
 
-describe('a unary call with strictHooks', () => {
+describe('a call with hooks', () => {
   async function checkout(around: ClientHook[], firstShipment: (step: { signal: AbortSignal }) => unknown) {
     const charge = vi.fn();
     const ship = vi.fn<typeof firstShipment>(() => 'shipped').mockImplementationOnce(firstShipment);
@@ -25,11 +30,11 @@ describe('a unary call with strictHooks', () => {
       await call.step('charge', charge);
       return call.step('ship', ship);
     };
-    const { order } = await servedOrder(body, {}, { around, strictHooks: true });
+    const { order } = await servedOrder(body, {}, { around });
     return { order, charge };
   }
 
-  test('sends no try after a hedging hook has thrown, while hooks around and inside it still run', async () => {
+  test('sends no try after a hook has thrown, while hooks around and inside it still run', async () => {
     const [token, lateTry] = [deferred(), deferred<unknown>()];
     const report = firstOnly((_, next) =>
       next().finally(() => {
@@ -37,14 +42,40 @@ describe('a unary call with strictHooks', () => {
         return lateTry.promise;
       }),
     );
-    const hedge = firstOnly((_, next) => Promise.race([next(), next()]));
     const login = firstOnly(async (_, next) => {
       await token.promise;
       lateTry.resolve(await next().catch((error: unknown) => error));
     });
-    const { order, charge } = await checkout([report, hedge, login], unavailable);
+    const { order, charge } = await checkout([report, failAt(Promise.resolve()), login], () => 'shipped');
+    await expect(order.run()).rejects.toThrow('status 503');
+    expect([await lateTry.promise, charge.mock.calls.length]).toMatchObject([{ code: 'aborted' }, 0]);
+    expect([await order.run(), charge.mock.calls.length]).toEqual(['shipped', 1]);
+  });
+
+  test('stays unfinished if a hook retries it after the caller has got its error', async () => {
+    const lateNext = deferred<() => Promise<unknown>>();
+    const keepsNext = firstOnly((_, next) => {
+      lateNext.resolve(next);
+      return next();
+    });
+    const { order, charge } = await checkout([keepsNext], unavailable);
     await expect(order.run()).rejects.toMatchObject({ unfinished: true });
-    expect(await lateTry.promise).toMatchObject({ code: 'aborted' });
+    await expect((await lateNext.promise)()).rejects.toThrow(
+      "'next' was called after an 'around' hook had ended",
+    );
+    expect([await order.run(), charge.mock.calls.length]).toEqual(['shipped', 1]);
+  });
+
+  test('says that it is unfinished if its retry is aborted', async () => {
+    const stop = new AbortController();
+    const abortsRetry: ClientHook = (_, next) =>
+      next().catch(() => {
+        stop.abort();
+        return next();
+      });
+    const { order, charge } = await checkout([abortsRetry], unavailable);
+    const aborted = order.run(undefined, { signal: stop.signal });
+    await expect(aborted).rejects.toMatchObject({ code: 'aborted', unfinished: true });
     expect([await order.run(), charge.mock.calls.length]).toEqual(['shipped', 1]);
   });
 
@@ -64,7 +95,7 @@ describe('a unary call with strictHooks', () => {
       return call.step('charge', charge);
     };
     const around = [retry, failAt(timeout.promise)];
-    const { order } = await servedOrder(body, {}, { around, strictHooks: true });
+    const { order } = await servedOrder(body, {}, { around });
     expect([await order.run(), charge.mock.calls.length]).toEqual(['paid', 1]);
   });
 
@@ -84,18 +115,12 @@ describe('a unary call with strictHooks', () => {
         return next();
       });
     const around = [retryWhenKnown, failAt(timeout.promise), record];
-    const pool = (await servedPool({ send }, { once: ['send'] })).newClient({ around, strictHooks: true });
+    const pool = (await servedPool({ send }, { once: ['send'] })).newClient({ around });
     await expect(pool.send()).rejects.toMatchObject({ code: 'perhaps-done' });
     expect(sent).toBe(1);
   });
 
-  test('fails if a hook forgets to return its try', async () => {
-    const { order } = await checkout([(_, next) => void next()], () => 'shipped');
-    await expect(order.run()).rejects.toThrow("without waiting for 'next'");
-  });
-
   test.each<[string, ClientHook, unknown]>([
-    ['a hedged call without a result', (_, next) => Promise.race([next(), next()]), undefined],
     ['a fallback', (_, next) => Promise.race([next(), Promise.resolve(null)]), null],
     ['a cached value', () => 7, 7],
   ])('allows %s', async (_, around, expected) => {
@@ -104,19 +129,19 @@ describe('a unary call with strictHooks', () => {
   });
 });
 
-test('without strictHooks, a once method that throws at its cancellation is not done', async () => {
+test('without hooks, a once method that throws at its cancellation is not done', async () => {
   const stop = new AbortController();
   async function send(_: undefined, { signal }: Call): Promise<void> {
     stop.abort();
     await once(signal, 'abort');
     signal.throwIfAborted();
   }
-  const pool = (await servedPool({ send }, { once: ['send'] })).newClient({});
+  const pool = (await servedPool({ send }, { once: ['send'] })).pool;
   const error = await errorOf(pool.send(undefined, { signal: stop.signal }));
   expect(await error.done).toBe(false);
 });
 
-describe('a stream with strictHooks', () => {
+describe('a stream with hooks', () => {
   /** The items, and then the code of the error, if there is one. */
   async function read(stream: AsyncIterable<unknown>, onItem?: () => void): Promise<unknown[]> {
     const seen: unknown[] = [];
@@ -132,12 +157,12 @@ describe('a stream with strictHooks', () => {
   }
 
   test.each<[string, ClientHook, string, unknown[]]>([
-    ['skips it', () => undefined, '', ['aborted']],
+    ['skips it', () => undefined, '', ['invalid-argument']],
     ['returns a cached value', () => [1], '', ['aborted']],
     ['catches its error', (_, next) => next().catch(() => 'fallback'), 'sold-out', [1, 'sold-out']],
     ['wraps its result', async (_, next) => ({ data: await next() }), '', [1, 2]],
-    ['retries it after its end', (_, next) => next().then(next), '', [1, 2]],
-    ['hedges it', (_, next) => Promise.race([next(), next()]), '', [1, 2]],
+    ['retries it after its end', (_, next) => next().then(next), '', [1, 2, 'invalid-argument']],
+    ['hedges it', (_, next) => Promise.race([next(), next()]), '', ['invalid-argument']],
   ])('is complete or fails if a hook %s', async (name, around, failure, expected) => {
     let runs = 0;
     async function* list(): AsyncGenerator<number> {
@@ -146,7 +171,7 @@ describe('a stream with strictHooks', () => {
       if (failure !== '') throw new CallError(failure, '');
       yield 2;
     }
-    const pool = (await servedPool({ list })).newClient({ around, strictHooks: true });
+    const pool = (await servedPool({ list })).newClient({ around });
     expect(await read(pool.list())).toEqual(expected);
   });
 
@@ -164,8 +189,64 @@ describe('a stream with strictHooks', () => {
       }
     }
     const around = firstOnly((_, next) => Promise.race([next(), timeout.then(() => 'late')]));
-    const shop = (await servedPool(Shop)).newClient({ around, strictHooks: true }).session();
+    const shop = (await servedPool(Shop)).newClient({ around }).session();
     expect(await read(shop.buy(), () => received.resolve())).toEqual(['paid', 'aborted']);
     expect([await read(shop.buy()), charge.mock.calls.length]).toEqual([['paid', 'shipped'], 1]);
   });
+
+  test('closes its handler when the reader leaves after awaiting it', async () => {
+    const closed = deferred<number>();
+    async function* endless(): AsyncGenerator<number> {
+      let count = 0;
+      try {
+        for (;;) yield await turn(++count);
+      } finally {
+        closed.resolve(count);
+      }
+    }
+    const pool = (await servedPool({ endless })).newClient({ around: retry });
+    for await (const number of await Promise.resolve(pool.endless())) if (number === 2) break;
+    expect(await closed.promise).toBeGreaterThanOrEqual(2);
+  });
+});
+
+test("the retry of an upload reports the first try's error", async () => {
+  const put = (parts: AsyncIterable<unknown>): Promise<unknown[]> => all(parts);
+  const pool = (await servedPool({ put })).newClient({ around: retry });
+  const call = pool.put(Readable.from([Buffer.alloc(2_000_000)]));
+  await expect(call).rejects.toMatchObject({ code: 'upload-lost', cause: { code: 'invalid-argument' } });
+  await expect(call).rejects.toThrow('smaller chunks');
+});
+
+test('a retry that was never sent is done if the first try completes', async () => {
+  const stop = new AbortController();
+  class Counter {
+    count = 0;
+    add(): number {
+      stop.abort();
+      return ++this.count;
+    }
+  }
+  const counter = (await servedPool(Counter)).newClient({ around: retry }).session();
+  expect(await failureOf(counter.add(undefined, { signal: stop.signal }))).toEqual(['aborted', true]);
+  expect(await counter.add()).toBe(2);
+});
+
+test('a hook that retries after a timeout gets the result of the try that was done', async () => {
+  let begun = 0;
+  class Counter {
+    count = 0;
+    async add(isLate: boolean, { signal }: Call): Promise<number> {
+      begun++;
+      if (isLate) await once(signal, 'abort');
+      return ++this.count;
+    }
+  }
+  const counter = (await servedPool(Counter)).newClient({ around: retry }).session();
+  await counter.add(false);
+  const expire = timeoutsByHand();
+  const counts = Promise.all([counter.add(true, { timeoutMs: 600_000 }), counter.add(false)]);
+  await until(() => begun === 2);
+  expire(600_000);
+  expect(await counts).toEqual([2, 3]);
 });

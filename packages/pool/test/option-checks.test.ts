@@ -1,0 +1,61 @@
+import { expect, test, vi } from 'vitest';
+import { meantName } from '../../core/src/misspelling.ts';
+import { listenAddressFor } from '../src/pool-element/element-addresses.ts';
+import { poolElementChecks } from '../src/pool-element/pool-element-options.ts';
+import { poolUserChecks } from '../src/pool-user/pool-user.ts';
+import { registrarChecks } from '../src/registrar/registrar.ts';
+import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
+
+test('an unknown option that resembles no other causes a warning', async () => {
+  using emitWarning = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  const settings: object = { colour: 'red', announce: false };
+  await startRegistrar(settings);
+  expect(emitWarning.mock.calls.map(([text]) => text)).toEqual([
+    "rserpool: Registrar.start has no option 'colour', and ignores it",
+  ]);
+});
+
+test.each([
+  ['timeout', 'timeoutMs'],
+  ['timeoutSeconds', 'timeoutMs'],
+  ['max_sessions', 'maxSessions'],
+  ['TLS', 'tls'],
+  ['tsl', 'tls'],
+  ['cookie', 'cookies'],
+  ['registratonLive', 'registrationLifeMs'],
+  ['port', undefined],
+])('the option %s is taken for a misspelling of %s', (name, meant) => {
+  expect(meantName(name, Object.keys(poolElementChecks))).toBe(meant);
+});
+
+test('no option of one class is a misspelling for another, so they can share their settings', () => {
+  const tables = [poolElementChecks, poolUserChecks, registrarChecks].map((table) => Object.keys(table));
+  for (const known of tables)
+    expect(tables.flat().filter((name) => !known.includes(name) && meantName(name, known))).toEqual([]);
+});
+
+test.each([{ deadlineMs: 60_000 }, { signal: new AbortController().signal }])(
+  'a client with %o may start before its server',
+  async (patience) => {
+    const registrar = await startRegistrar();
+    const user = newUser([registrar]);
+    const opening = user.openSession('TestPool', patience);
+    await expect(user.openSession('TestPool')).rejects.toThrow('[unknown-pool]');
+    await startElement([registrar], { serve: echo('a') });
+    expect(await ask(await opening, 'x')).toBe('a:x');
+  },
+);
+
+test('one client gets all of maxSessions, and deregister may listen to a signal', async () => {
+  const registrar = await startRegistrar();
+  const element = await startElement([registrar], { serve: echo('a'), maxSessions: 20 });
+  const user = newUser([registrar]);
+  for (let count = 0; count < 20; count++) await ask(await user.openSession('TestPool'), 'x');
+  expect(element.sessions.size).toBe(20);
+  await element.deregister('SIGTERM' as never);
+  expect(registrar.state.pools).toEqual([]);
+});
+
+test('a server whose registrar is localhost listens on loopback', async () => {
+  expect(await listenAddressFor(['sctp://localhost:3863'])).toBe('127.0.0.1');
+});
