@@ -12,16 +12,14 @@ import { installRivals } from './rivals.ts';
 import { systems } from './systems.ts';
 import type { SystemName } from './systems.ts';
 
-/** A system, or one of ours with the library of release 0.7.0, or with today's entry point `rserpool` and its flags. */
-export type Contender = SystemName | `${SystemName} ${'in 0.7' | 'with flags'}`;
-export const releaseArguments = ['--release=c7229710'];
+/** A system, or one of ours with the library of the last release. */
+export type Contender = SystemName | `${SystemName} in release`;
+export const releaseArguments = ['--release'];
 
-const systemOf = (contender: Contender): SystemName =>
-  contender.replace(/ (in 0\.7|with flags)$/, '') as SystemName;
+const systemOf = (contender: Contender): SystemName => contender.replace(/ in release$/, '') as SystemName;
 
 function libraryArgumentsOf(contender: Contender): readonly string[] {
-  if (contender.endsWith(' with flags')) return ['--flags'];
-  return contender.endsWith(' in 0.7') ? releaseArguments : [];
+  return contender.endsWith(' in release') ? releaseArguments : [];
 }
 
 export interface Comparison {
@@ -123,7 +121,7 @@ function figuresOf(names: readonly Contender[], baselines: readonly Contender[],
   const bySystem = (figureOf: (cost: number[]) => number): object =>
     Object.fromEntries(names.map((name, index) => [name, figureOf(costs[index] ?? [])]));
   const toRelease = names.flatMap((name, index) => {
-    const released = costs[names.findIndex((other) => other === `${name} in 0.7`)];
+    const released = costs[names.findIndex((other) => other === `${name} in release`)];
     return released === undefined ? [] : [[name, ratioOf(costs[index] ?? [], released)] as const];
   });
   return {

@@ -1,40 +1,21 @@
-// The library that a benchmark's process measures: this tree's `rserpool/rpc`. With the argument --flags it is the entry point `rserpool` with
-// all its flags, and with --release=COMMIT it comes from a release.
+// The library that a benchmark's process measures: this tree's, or with the argument --release that of the last release.
 import { pathToFileURL } from 'node:url';
-import { builtRelease, releases } from '@rserpool/testkit/releases';
+import { builtRelease, lastRelease } from '@rserpool/testkit/releases';
 import type * as Main from 'rserpool';
 import type * as Rpc from 'rserpool/rpc';
 import type * as Browser from 'rserpool/rpc/browser';
 import type * as Handler from 'rserpool/rpc/handler';
 
-const release = releases.find((commit) => process.argv.includes(`--release=${commit}`));
-const index = release && pathToFileURL((await builtRelease(release)).library);
-const usesFlags = process.argv.includes('--flags');
+const release = process.argv.includes('--release') ? await builtRelease(lastRelease) : undefined;
 
-function load(
-  subpath: '' | '/browser' | '/handler',
-  entry = usesFlags ? 'rserpool' : 'rserpool/rpc',
-): Promise<unknown> {
-  const file = `${entry.replace('rserpool', '.')}${subpath || '/index'}.js`;
-  return import(index === undefined ? entry + subpath : new URL(file, index).href);
+/** @param file the entry point's file in the release's `dist` */
+function load(entry: string, file: string): Promise<unknown> {
+  return import(release === undefined ? entry : new URL(file, pathToFileURL(release.library)).href);
 }
 
-/** Adds flags to the options, which are the last argument. */
-function withFlags<Entry extends (...args: never) => unknown>(entry: Entry, flags: object): Entry {
-  const flagged = (...args: unknown[]): unknown =>
-    Reflect.apply(entry, undefined, args.with(-1, { ...(args.at(-1) as object), ...flags }));
-  return usesFlags ? (flagged as unknown as Entry) : entry;
-}
+const { Registrar, preSharedKeyTls } = (await load('rserpool', 'index.js')) as typeof Main;
+const { connect, serve } = (await load('rserpool/rpc', 'rpc/index.js')) as typeof Rpc;
 
-const { Registrar, preSharedKeyTls } = (await load('', 'rserpool')) as typeof Main;
-const { connect, serve } = (await load('')) as typeof Rpc;
-const { handler, nodeListener } = (await load('/handler')) as typeof Handler;
-
-export const library = {
-  Registrar,
-  preSharedKeyTls,
-  serve: withFlags(serve, { strict: true, unwind: true }),
-  connect: withFlags(connect, { strictHooks: true }),
-};
-export const browserEntry = (await load('/browser')) as typeof Browser;
-export const handlerEntry = { handler: withFlags(handler, { unwind: true }), nodeListener };
+export const library = { Registrar, preSharedKeyTls, serve, connect };
+export const browserEntry = (await load('rserpool/rpc/browser', 'rpc/browser.js')) as typeof Browser;
+export const handlerEntry = (await load('rserpool/rpc/handler', 'rpc/handler.js')) as typeof Handler;

@@ -1,11 +1,10 @@
 // Calls: their CPU time beside other systems, many sessions, and overload.
 //   npm run build && npx tsx bench/call/run.ts [PART...] [--short] [--sessions 1000000]
 // The parts are the comparisons below, and `download`, `upload`, `sessions` and `overload`.
-// `results` and `cart` show our three transports beside Moleculer and beside themselves in release 0.7.0, as `ratioToRelease`.
+// `results` and `cart` show our three transports beside Moleculer and beside themselves in the last release, as `ratioToRelease`.
 // `--only REGEXP` chooses the systems of the comparisons, and `--loads REGEXP` their lines, such as 'tiny, 20'.
 // `--starts N` repeats the rounds of a comparison with new processes, and reports the medians of all of them.
-// `--against-release` compares each of our systems with itself in release 0.7.0, which is built from git, instead of with the peers.
-// `--against-flags` compares each with itself on the entry point `rserpool`, with `strict`, `unwind` and `strictHooks`.
+// `--against-release` compares each of our systems with itself in the last release, which is built from git, instead of with the peers.
 // NATS and Redis need Debian's nats-server and redis-server. Except with --short, `web`, `request` and `steps` install their peers with npm
 // and micromamba. Most of those need Node 22.
 import { parseArgs } from 'node:util';
@@ -23,7 +22,6 @@ const { values, positionals } = parseArgs({
   options: {
     short: { type: 'boolean', default: false },
     'against-release': { type: 'boolean', default: false },
-    'against-flags': { type: 'boolean', default: false },
     sessions: { type: 'string' },
     only: { type: 'string' },
     loads: { type: 'string', default: '' },
@@ -55,7 +53,7 @@ interface Part extends Omit<Comparison, 'systems'> {
 
 const besideRelease = {
   ours: ['default', 'tcp', 'tls'],
-  peers: ['default in 0.7', 'tcp in 0.7', 'tls in 0.7', 'moleculer'],
+  peers: ['default in release', 'tcp in release', 'tls in release', 'moleculer'],
   baselines: ['moleculer'],
   usesTwoHosts: true,
 } as const;
@@ -149,15 +147,10 @@ for (const [part, { ours, peers = [], ...rest }] of Object.entries(comparisons))
   const loads = rest.loads.filter(({ shape, atOnce }) =>
     new RegExp(values.loads).test(`${shape}, ${atOnce}`),
   );
-  if (values['against-release'] || values['against-flags'])
+  if (values['against-release'])
     for (const name of ours.filter(isChosen))
       await compareCosts(
-        {
-          ...rest,
-          loads,
-          systems: [`${name} ${values['against-release'] ? 'in 0.7' : 'with flags'}`, name],
-          baselines: [],
-        },
+        { ...rest, loads, systems: [`${name} in release`, name], baselines: [] },
         timing,
         print,
       );

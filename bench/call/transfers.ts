@@ -1,4 +1,4 @@
-// Downloads and uploads of bytes over TLS, beside the same through Node's https and with release 0.7.0 if asked.
+// Downloads and uploads of bytes over TLS, beside the same through Node's https and with the last release if asked.
 import { BenchProcess } from '../bench-process.ts';
 import { median } from '../measures.ts';
 import { releaseArguments } from './costs.ts';
@@ -7,7 +7,7 @@ import type { Transfer } from './transfer-party.ts';
 
 const systems = {
   tls: ['rserpool'],
-  'tls in 0.7': ['rserpool', ...releaseArguments],
+  'tls in release': ['rserpool', ...releaseArguments],
   https: ['https'],
 };
 type Name = keyof typeof systems;
@@ -70,7 +70,7 @@ export async function compareTransfers(
   { warmUpMs, rounds, roundMs }: Timing,
   { pairs, againstRelease }: { readonly pairs: number; readonly againstRelease: boolean },
 ): Promise<object> {
-  const names: Name[] = againstRelease ? ['tls', 'tls in 0.7'] : ['tls'];
+  const names: Name[] = againstRelease ? ['tls', 'tls in release'] : ['tls'];
   const https = await start('https');
   const subjects = [https];
   for (let left = pairs; left > 0; left -= 1) subjects.push(...(await Promise.all(names.map(start))));

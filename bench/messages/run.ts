@@ -5,7 +5,7 @@
 // `--against-release` compares each of our rows with itself in the last release, which is built from git, instead of with ws.
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { builtRelease, releases } from '@rserpool/testkit/releases';
+import { builtRelease, lastRelease } from '@rserpool/testkit/releases';
 import { BenchProcess } from '../bench-process.ts';
 import { onTwoHosts, withoutKoffi } from '../hosts.ts';
 import type { Hosts } from '../hosts.ts';
@@ -23,7 +23,7 @@ const { warmUpRounds, rounds } = values.short
   : { warmUpRounds: 3, rounds: Number(values.rounds) };
 const packedLibrary = 'dist/npm/rserpool/dist/index.js';
 const ownLibrary = new URL(`../../${packedLibrary}`, import.meta.url);
-const release = values['against-release'] ? releases.at(-1) : undefined;
+const release = values['against-release'] ? lastRelease : undefined;
 const releasedLibrary = release && pathToFileURL(`${(await builtRelease(release)).root}/${packedLibrary}`);
 
 interface Work {
