@@ -31,14 +31,15 @@ export function copyPackedPackages(folder: string): void {
 
 /**
  * Compiles a TypeScript program into an empty folder. Under tsx, each of its starts would cost ten times as much.
+ * @param tree the built work tree whose library it imports
  * @returns the script for `node`
  */
-export function compileProgram(source: string, folder: string): string {
+export function compileProgram(source: string, folder: string, tree = repository): string {
   const outfile = join(folder, basename(source).replace(/\.ts$/, '.js'));
   const forNode = { platform: 'node', format: 'esm', target: 'node20.19', keepNames: true } as const;
   buildSync({ ...forNode, entryPoints: [source], outfile, bundle: true, packages: 'external' });
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-  linkPackages(folder);
+  linkPackages(folder, tree);
   return outfile;
 }
 

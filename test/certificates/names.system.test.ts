@@ -1,6 +1,6 @@
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
-import { connect, type Log, Registrar, serve } from 'rserpool';
+import { connect, type Log, Registrar, serve } from 'rserpool/rpc';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { drainServers } from '../../packages/operations/src/servers.ts';
 import { OpensslSite } from './openssl-site.ts';
@@ -37,6 +37,7 @@ async function startSite() {
   onTestFinished(() => registrar.stop());
   const patient = { registrars: [registrar.asapAddress], timeoutMs: 100_000 };
   const server = await serve('shop', handlers, {
+    methods: ['hello'],
     ...patient,
     signals: false,
     ...as('pod', 'DNS:pod.svc,URI:spiffe://example.org/shop'),
@@ -88,6 +89,7 @@ describe.skipIf(lacks(missingProgram('openssl')))('certificates of openssl', () 
     });
     onTestFinished(() => registrar.stop());
     const server = await serve('shop', handlers, {
+      methods: ['hello'],
       registrars: [registrar.asapAddress],
       timeoutMs: 100_000,
       signals: false,

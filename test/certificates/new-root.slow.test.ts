@@ -2,18 +2,19 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
-import { builtRelease } from '@rserpool/testkit/releases';
+import { builtRelease, lastRelease } from '@rserpool/testkit/releases';
 import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
 import { OpensslSite } from './openssl-site.ts';
 
 const program = join(import.meta.dirname, 'peer.mjs');
-const library = join(import.meta.dirname, '../../packages/rserpool/dist/index.js');
+const libraryIn = (root: string): string => join(root, 'packages/rserpool/dist/rpc/index.js');
+const library = libraryIn(join(import.meta.dirname, '../..'));
 const runtime = process.env['TEST_RUNTIME'] ?? process.env['NODE_LTS'];
 const commands = {
   'this Node': [process.execPath, program, library],
   'another runtime': [...(runtime?.split(' ') ?? []), program, library],
-  '0.3.0': [process.execPath, program, (await builtRelease('2e7a7749')).library],
+  'the last release': [process.execPath, program, libraryIn((await builtRelease(lastRelease)).root)],
 };
 const byIdentity = 'registrar registrar\nserver serve shop\nclient use shop\nstale use shop\n';
 const byNames = `dns registrar.shop.svc registrar
@@ -24,7 +25,11 @@ uri spiffe://example.org/sa/* use shop
 type Pair = readonly [keyof typeof commands, keyof typeof commands];
 const pairs: Pair[] = [['another runtime', 'another runtime']];
 if (process.env['TEST_RUNTIME'] === undefined)
-  pairs.push(['this Node', 'this Node'], ['this Node', '0.3.0'], ['0.3.0', 'this Node']);
+  pairs.push(
+    ['this Node', 'this Node'],
+    ['this Node', 'the last release'],
+    ['the last release', 'this Node'],
+  );
 
 test.skipIf(lacks(missingProgram('openssl'))).for(pairs)(
   'a new root under load cuts off only the old one: server on %s, others on %s',
@@ -37,9 +42,8 @@ test.skipIf(lacks(missingProgram('openssl'))).for(pairs)(
       const kind = name === 'server' ? atServer : atOthers;
       const names = `subjectAltName=DNS:${name}.shop.svc,URI:spiffe://example.org/sa/${name}`;
       const first = site.certify(`/CN=${name}`, names, old.issuer);
-      const rules = kind === '0.3.0' ? byIdentity : byNames;
-      // A server of 0.3.0 believes the false link.
-      const link = name === 'stale' && atServer !== '0.3.0' ? site.falseLink('old', 'new') : '';
+      const rules = kind === 'the last release' ? byIdentity : byNames;
+      const link = name === 'stale' ? site.falseLink('old', 'new') : '';
       const folder = site.credential(
         name,
         { ...first, cert: first.cert + link },
@@ -88,9 +92,7 @@ test.skipIf(lacks(missingProgram('openssl'))).for(pairs)(
     await until(() => expect(client.output).toContain('result'));
     expect(client.output).toContain('result: whole');
     if (runtime?.includes('deno') === true) return; // it connects again
-    // Release 0.3.0 logs this if its first handshake takes over 500 ms, although it has lost no connection.
-    const falseAlarm = atOthers === '0.3.0' ? 'association down: expected protocol tcp, got sctp' : '';
-    expect(client.output.replace(falseAlarm, '')).not.toMatch(/failover|association/);
+    expect(client.output).not.toMatch(/failover|association/);
     expect(registrar.output + server.output + client.output).not.toMatch(/authority of '(?!stale)/);
   },
 );

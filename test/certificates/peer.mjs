@@ -24,7 +24,7 @@ if (role === 'registrar') {
   });
   console.log(`running ${asapAddress}`);
 } else if (role === 'server') {
-  await serve('shop', handlers, { ...options, once });
+  await serve('shop', handlers, { ...options, methods: ['next', 'tickets'], once });
   console.log('running');
 } else {
   const shop = connect('shop', options);

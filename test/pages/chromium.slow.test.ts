@@ -201,7 +201,7 @@ async function logOutAfterUnseenWrite(remove: string): Promise<void> {
   await expect.poll(async () => (await viewOf(tab)).cart, { timeout: 15_000 }).toBeOneOf([[], ['mug']]);
 }
 
-/** The other tab writes the entry alone, as an application or a client of release 0.4 does. */
+/** The other tab writes the entry alone, as an application may. */
 async function replaceTokenAfterClear(): Promise<void> {
   const { tab, openAt } = await openShop('handler');
   const other = await openAt('shop.test');

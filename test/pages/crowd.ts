@@ -1,7 +1,7 @@
 // crowd.ts URL STREAMS: follows the news with copies of a real page's request. So many clients would cost more than the gateway.
 import { once } from 'node:events';
 import { createConnection } from 'node:net';
-import { connect } from 'rserpool/browser';
+import { connect } from 'rserpool/rpc/browser';
 
 export type News = new () => { follow(): AsyncGenerator<string>; ping(): string };
 

@@ -1,11 +1,8 @@
-// instance.ts released|rpc [PORT...]: serves the shop with these entry points, by a separate `handler` at each port, or else in a pool.
+// instance.ts [PORT...]: serves the shop, by a separate `handler` at each port, or else in a pool.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { CallError, serve } from 'rserpool';
-import type { Call } from 'rserpool';
-import { handler, nodeListener } from 'rserpool/handler';
-import * as rpc from 'rserpool/rpc';
-import { handler as rpcHandler } from 'rserpool/rpc/handler';
+import { type Call, CallError, serve } from 'rserpool/rpc';
+import { handler, nodeListener } from 'rserpool/rpc/handler';
 import { cookieOf, send, Shop } from './shop.ts';
 
 const options = {
@@ -20,22 +17,10 @@ const options = {
     cookieOf(call, 'plant') === 'no-owner' ? undefined : cookieOf(call, 'login')?.split('.')[0],
 } as const;
 
-const inPool = { ...options, drainTimeoutMs: 1_000 };
-const inRoute = { ...options, pool: 'shop' };
-const entryPoints = {
-  released: {
-    serve: () => serve('shop', Shop, { ...inPool, strict: true }),
-    // With `unwind`, released pages resend their calls to these instances. Without, they search for the pool's gateways.
-    handler: () => handler(Shop, { ...inRoute, unwind: true }),
-  },
-  rpc: { serve: () => rpc.serve('shop', Shop, inPool), handler: () => rpcHandler(Shop, inRoute) },
-};
-
-const [name, ...ports] = process.argv.slice(2);
-const entry = entryPoints[name as keyof typeof entryPoints];
-if (ports.length === 0) await entry.serve();
+const ports = process.argv.slice(2);
+if (ports.length === 0) await serve('shop', Shop, { ...options, drainTimeoutMs: 1_000 });
 for (const port of ports) {
-  const server = createServer(nodeListener(entry.handler()));
+  const server = createServer(nodeListener(handler(Shop, { ...options, pool: 'shop' })));
   await once(server.listen(Number(port), '127.0.0.1'), 'listening');
 }
 console.log('{"event":"ready"}');

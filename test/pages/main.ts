@@ -33,21 +33,20 @@ const seeds = Array.from({ length: Number(values.seeds) }, (_, index) => Number(
 const counts: Record<string, number> = {};
 const [site, browser] = await Promise.all([startSite(), launchChromium()]);
 
-/** Only `rserpool/browser` accepts `sessionStorage`. On `localStorage`, 18 seeds in a row have each route with each of the three. */
-function entriesOf(seed: number): string | undefined {
-  if (seed % 2 !== 0) return 'released';
-  return ['released', 'mixed', 'rpc'][(seed / 2 + Math.floor((seed - 1) / 6)) % 3];
+/** 18 seeds in a row have each route and each storage with each kind of client. */
+function clientOf(seed: number): string | undefined {
+  return ['resending', 'mixed', 'current'][(Math.floor(seed / 2) + Math.floor((seed - 1) / 6)) % 3];
 }
 
 /** Any six seeds in a row have each route with each storage. @returns what went wrong */
 async function visit(seed: number, plant = ''): Promise<unknown> {
   const [route, isShared] = [routes[seed % routes.length], seed % 2 === 0];
   const kind = isShared ? 'localStorage' : 'sessionStorage';
-  const entries = entriesOf(seed);
-  const title = `seed ${seed}, ${route}, ${kind}, ${entries} pages`;
+  const client = clientOf(seed);
+  const title = `seed ${seed}, ${route}, ${kind}, ${client} client`;
   const name = `${seed}${plant}`;
   const visitor = site.visitor(name);
-  const url = `${site.origin}/?route=${route}&kind=${kind}&entries=${entries}&plant=${plant}&visitor=${name}`;
+  const url = `${site.origin}/?route=${route}&kind=${kind}&client=${client}&plant=${plant}&visitor=${name}`;
   const story: [string, unknown][] = [];
   const note = (event: string, detail?: unknown): void => {
     counts[event] = (counts[event] ?? 0) + 1;

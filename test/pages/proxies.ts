@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '@rserpool/testkit';
+import { builtRelease, lastRelease } from '@rserpool/testkit/releases';
 import { until } from '@rserpool/testkit/until';
 import { Subprocess } from '@rserpool/transport/subprocess';
 import { bundleClient } from './tab.ts';
@@ -36,6 +37,8 @@ export async function startProxies(
 ): Promise<Subprocess[]> {
   mkdirSync(join(folder, 'public'));
   writeFileSync(join(folder, 'public/rserpool.js'), await bundleClient());
+  const release = await builtRelease(lastRelease);
+  writeFileSync(join(folder, 'public/last-release.js'), await bundleClient(release.root));
   copyFileSync(join(import.meta.dirname, 'page.html'), join(folder, 'public/index.html'));
   const request = 'req -x509 -newkey rsa:2048 -nodes -subj /CN=shop.test -keyout key.pem -out cert.pem';
   execFileSync('openssl', request.split(' '), { cwd: folder, stdio: 'ignore' });

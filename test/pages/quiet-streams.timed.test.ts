@@ -4,8 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '@rserpool/testkit';
 import { CliProcess, startRegistrar } from '@rserpool/testkit/cli-process';
 import { lacks, missingLinux } from '@rserpool/testkit/needs';
-import { serve, silent } from 'rserpool';
-import { connect } from 'rserpool/browser';
+import { serve, silent } from 'rserpool/rpc';
+import { connect } from 'rserpool/rpc/browser';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { compileProgram } from '../packed-library.ts';
 import { cleanUp, temporaryFolder } from '../releases/project.ts';
@@ -42,7 +42,6 @@ test.skipIf(lacks(missingLinux('/proc'), maxFiles < 20_000 ? 'needs `ulimit -Hn 
     // A server takes 10,000 streams.
     for (let servers = 0; servers < 3; servers++) {
       const server = await serve('news', Reader, {
-        strict: true,
         methods: ['ping', 'follow'],
         registrars: [asap],
         key: '5e'.repeat(32),

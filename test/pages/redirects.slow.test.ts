@@ -6,9 +6,8 @@ import type { AddressInfo } from 'node:net';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
 import type { Browser } from 'playwright-core';
-import { silent } from 'rserpool';
-import type { Call } from 'rserpool';
-import { handler, nodeListener } from 'rserpool/handler';
+import { type Call, silent } from 'rserpool/rpc';
+import { handler, nodeListener } from 'rserpool/rpc/handler';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { bundleClient, launchChromium } from './tab.ts';
 

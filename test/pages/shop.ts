@@ -1,5 +1,5 @@
 // A cart and an agent in one session, written by the four rules of steps.
-import type { Call } from 'rserpool';
+import type { Call } from 'rserpool/rpc';
 import type { Errand } from './outside.ts';
 
 /** Mistakes that the checks must notice. The page makes the last two. */

@@ -5,9 +5,9 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { freePorts } from '@rserpool/testkit';
 import { CliProcess, startRegistrar } from '@rserpool/testkit/cli-process';
-import type { CliProcessOptions } from '@rserpool/testkit/cli-process';
+import { builtRelease, lastRelease } from '@rserpool/testkit/releases';
 import { compileProgram } from '../packed-library.ts';
-import { cleanUp, temporaryFolder } from '../releases/project.ts';
+import { cleanUp, current, temporaryFolder } from '../releases/project.ts';
 import { Balancer } from './balancer.ts';
 import { Ledger, Outside } from './outside.ts';
 import { startProxies } from './proxies.ts';
@@ -17,7 +17,9 @@ import { Traffic } from './traffic.ts';
 export const routes = ['gateway', 'handler', 'mixed'] as const;
 
 /** A process of the shop starts somewhere in this cycle, and each successor takes the next place. So either follows either. */
-const entryCycle = ['released', 'released', 'rpc', 'rpc'];
+const versionCycle = ['release', 'release', 'current', 'current'] as const;
+
+const release = await builtRelease(lastRelease);
 
 interface Failure {
   readonly pids: number[];
@@ -34,10 +36,10 @@ export class Instance {
   /** How many users keep the process frozen. */
   #freezes = 0;
 
-  /** @param argsOf gets the number of predecessors */
-  constructor(argsOf: (generation: number) => readonly string[], options: CliProcessOptions) {
+  /** @param start gets the number of predecessors */
+  constructor(start: (generation: number) => CliProcess) {
     let generation = 0;
-    this.#start = () => new CliProcess(argsOf(generation++), options);
+    this.#start = () => start(generation++);
     this.process = this.#start();
   }
 
@@ -105,23 +107,25 @@ export interface Site {
 async function startProcesses(origin: string, outsidePort: number, ports: readonly number[]) {
   const { asap } = await startRegistrar();
   const within = ['env', `RSERPOOL_REGISTRAR=${asap}`];
-  const shop = {
-    program: compileProgram(join(import.meta.dirname, 'instance.ts'), temporaryFolder()),
-    within: [
-      ...within,
-      `RSERPOOL_KEY=${randomBytes(32).toString('hex')}`,
-      `OUTSIDE=http://127.0.0.1:${outsidePort}`,
-    ],
-  };
+  const compile = ({ root }: { readonly root: string }): string =>
+    compileProgram(join(import.meta.dirname, 'instance.ts'), temporaryFolder(), root);
+  const programs = { release: compile(release), current: compile(current) };
+  const withinShop = [
+    ...within,
+    `RSERPOOL_KEY=${randomBytes(32).toString('hex')}`,
+    `OUTSIDE=http://127.0.0.1:${outsidePort}`,
+  ];
   const startShop = (place: number, ownPorts: readonly number[] = []): Instance =>
-    new Instance(
-      (generation) => [entryCycle[(place + generation) % entryCycle.length], ...ownPorts].map(String),
-      shop,
-    );
+    new Instance((generation) => {
+      const version = versionCycle[(place + generation) % versionCycle.length] ?? 'current';
+      return new CliProcess(ownPorts.map(String), { program: programs[version], within: withinShop });
+    });
   const command = `gateway shop --json --public-pool shop --allow-origin ${origin} --http-name shop.test --forward-header Cookie`;
   const gateway = ports.slice(0, 2).map((port) => ({
     port,
-    instance: new Instance(() => `${command} --listen 127.0.0.1:${port}`.split(' '), { within }),
+    instance: new Instance(
+      () => new CliProcess(`${command} --listen 127.0.0.1:${port}`.split(' '), { within }),
+    ),
   }));
   const handler = [2, 4, 6, 8].flatMap((first, place) => {
     const pair = ports.slice(first, first + 2);

@@ -18,11 +18,9 @@ export interface Click {
   readonly unfinished?: boolean;
 }
 
-/** `rserpool/browser` as one module, with the `connect` of `rserpool/rpc/browser` as `connectRpc`. */
-export async function bundleClient(): Promise<string> {
-  const contents =
-    "export * from 'rserpool/browser'; export { connect as connectRpc } from 'rserpool/rpc/browser';";
-  const stdin = { contents, resolveDir: import.meta.dirname };
+/** `rserpool/rpc/browser` of a built work tree, as one module. */
+export async function bundleClient(resolveDir = import.meta.dirname): Promise<string> {
+  const stdin = { contents: "export * from 'rserpool/rpc/browser';", resolveDir };
   const { outputFiles } = await build({ stdin, bundle: true, format: 'esm', write: false });
   return outputFiles.map(({ text }) => text).join('');
 }

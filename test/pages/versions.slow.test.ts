@@ -1,21 +1,35 @@
-// The page, the gateway and the server of 0.3.0, mixed with today's in every way. Each mix also opens what each other one has stored.
+// The pages, the gateway and the servers of 0.8.0, mixed with this tree's in every way. Each mix also opens what each other one has stored.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { freePorts } from '@rserpool/testkit';
 import { CliProcess, endAll } from '@rserpool/testkit/cli-process';
-import { builtRelease } from '@rserpool/testkit/releases';
+import { builtRelease, lastRelease } from '@rserpool/testkit/releases';
 import { until } from '@rserpool/testkit/until';
-import * as today from 'rserpool';
-import * as newPage from 'rserpool/browser';
-import { handler, nodeListener } from 'rserpool/handler';
+import * as rpc from 'rserpool/rpc';
+import * as browser from 'rserpool/rpc/browser';
+import * as web from 'rserpool/rpc/handler';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { current } from '../releases/project.ts';
 
-const release = await builtRelease('2e7a7749');
-const old = (await import(pathToFileURL(release.library).href)) as typeof today;
-const oldPage = (await import(pathToFileURL(join(release.library, '../browser.js')).href)) as typeof newPage;
+const release = await builtRelease(lastRelease);
+const fromRelease = (file: string): Promise<unknown> =>
+  import(pathToFileURL(join(release.root, 'dist/npm/rserpool/dist', file)).href);
+
+// 0.8.0 has each part twice: in `rserpool/rpc`, and at the root of the package.
+const pages = {
+  current: browser,
+  '0.8.0': (await fromRelease('rpc-browser.js')) as typeof browser,
+  '0.8.0 root': (await fromRelease('browser.js')) as typeof browser,
+};
+const libraries = {
+  current: rpc,
+  '0.8.0': (await fromRelease('rpc.js')) as typeof rpc,
+  '0.8.0 root': (await fromRelease('index.js')) as typeof rpc,
+};
+const handlers = { current: web, '0.8.0': (await fromRelease('rpc-handler.js')) as typeof web };
+const gateways = { current, '0.8.0': release };
 
 /** The keys that the bank has got, by visitor. */
 const charges = new Map<string, Set<string>>();
@@ -27,14 +41,9 @@ async function charge(visitor: string, key: string, mayHang = true): Promise<voi
   if (mayHang && held.has(visitor)) await new Promise(() => undefined);
 }
 
-const cartOf = (library: typeof today) =>
+const cartOf = ({ CallError }: Pick<typeof rpc, 'CallError'>) =>
   class Cart {
     lines: unknown[] = [];
-    note = '';
-
-    write(note: string): void {
-      this.note = note;
-    }
 
     view(): unknown[] {
       return this.lines;
@@ -44,12 +53,12 @@ const cartOf = (library: typeof today) =>
       return this.lines.push(line);
     }
 
-    async decline(visitor: string, call: today.Call): Promise<void> {
+    async decline(visitor: string, call: rpc.Call): Promise<void> {
       await charge(visitor, call.key);
-      throw new library.CallError('declined', 'no money', { data: 7n });
+      throw new CallError('declined', 'no money', { data: 7n });
     }
 
-    async buy(visitor: string, call: today.Call): Promise<number> {
+    async buy(visitor: string, call: rpc.Call): Promise<number> {
       await charge(visitor, call.key);
       return this.lines.push('bought');
     }
@@ -58,83 +67,67 @@ const cartOf = (library: typeof today) =>
       for (let line = 0; line < count; line++) yield await Promise.resolve(this.lines.push(line));
     }
 
-    async *tell(visitor: string, call: today.Call): AsyncGenerator<number> {
-      await call.checkpoint();
+    async *tell(visitor: string, call: rpc.Call): AsyncGenerator<number> {
       while (this.lines.length < 4) {
-        await charge(visitor, `${call.key} ${this.lines.length}`, this.lines.length === 2);
+        const count = this.lines.length;
+        await call.step(`word ${count}`, ({ key }) => charge(visitor, key, count === 2));
         yield this.lines.push('word');
-        await call.checkpoint();
       }
     }
 
-    /** At 0.3.0 it charges without a step, so a second run there would show. */
-    async pay(visitor: string, call: today.Call): Promise<number> {
-      await (library === old
-        ? charge(visitor, call.key)
-        : call.step('charge', ({ key }) => charge(visitor, key)));
+    async pay(visitor: string, call: rpc.Call): Promise<number> {
+      await call.step('charge', ({ key }) => charge(visitor, key));
       return this.lines.push('paid');
     }
   };
 
 const options = {
   key: '5e'.repeat(32),
-  methods: ['write', 'view', 'add', 'decline', 'buy', 'fill', 'tell', 'pay'],
+  methods: ['view', 'add', 'decline', 'buy', 'fill', 'tell', 'pay'],
 } as const;
-const servers = ['old', 'new', 'strict'];
-const ports = await freePorts(7);
-const fronts = [
-  { gateway: 'no', server: 'handler' },
-  ...servers.flatMap((server) => ['old', 'new'].map((gateway) => ({ gateway, server }))),
-].map((front, index) => ({ ...front, port: ports[index] }));
-const mixes = ['old', 'new'].flatMap((page) =>
-  fronts.map(({ gateway, server, port }) => ({
-    name: `${page} page, ${gateway} gateway, ${server} server`,
-    connect: (page === 'old' ? oldPage : newPage).connect,
-    url: `http://127.0.0.1:${port}/v1/calls/carts`,
-    port,
-    server,
-    hasSteps: ![page, gateway, server].includes('old'),
-    hasCheckpoints: server === 'old' || server === 'new',
+const serverFronts = Object.keys(libraries).flatMap((server) =>
+  Object.keys(gateways).map((gateway) => `${gateway} gateway, ${server} server`),
+);
+const fronts = [...Object.keys(handlers).map((version) => `${version} handler`), ...serverFronts];
+const ports = await freePorts(fronts.length);
+const portOf = (front: string): number | undefined => ports[fronts.indexOf(front)];
+const mixes = Object.entries(pages).flatMap(([page, { connect }]) =>
+  fronts.map((front) => ({
+    name: `${page} page, ${front}`,
+    connect,
+    url: `http://127.0.0.1:${portOf(front)}/v1/calls/carts`,
   })),
 );
 type Mix = (typeof mixes)[number];
-/** What the gateways have logged, by their ports. */
-const logs = new Map<number | undefined, () => string>();
 const stops: (() => unknown)[] = [];
 
 beforeAll(async () => {
-  for (const kind of servers) {
-    const registrar = await today.Registrar.start({
-      asap: '127.0.0.1:0',
-      enrp: '127.0.0.1:0',
-      log: today.silent,
-    });
-    const library = kind === 'old' ? old : today;
-    const server = await library.serve<object>('carts', cartOf(library), {
+  const log = rpc.silent;
+  for (const [version, library] of Object.entries(libraries)) {
+    const registrar = await rpc.Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', log });
+    const registrars = [registrar.asapAddress];
+    const server = await library.serve('carts', cartOf(library), {
       ...options,
-      ...(kind === 'strict' && { strict: true }),
-      registrars: [registrar.asapAddress],
+      registrars,
       signals: false,
-      log: today.silent,
+      log,
     });
     stops.push(
       () => server.abort(),
       () => registrar.stop(),
     );
-    for (const { gateway, port } of fronts.filter((front) => front.server === kind)) {
+    for (const [gateway, { command }] of Object.entries(gateways)) {
+      const port = portOf(`${gateway} gateway, ${version} server`);
       const args = `gateway carts --json --listen 127.0.0.1:${port} --registrar ${registrar.asapAddress}`;
-      const started = new CliProcess(args.split(' '), {
-        program: (gateway === 'old' ? release : current).command,
-      });
-      await started.event('ready');
-      logs.set(port, () => started.stderr);
+      await new CliProcess(args.split(' '), { program: command }).event('ready');
     }
   }
-  const server = createServer(
-    nodeListener(handler(cartOf(today), { ...options, pool: 'carts', log: today.silent })),
-  );
-  await once(server.listen(ports[0], '127.0.0.1'), 'listening');
-  stops.push(() => server.close().closeAllConnections());
+  for (const [version, entry] of Object.entries(handlers)) {
+    const route = entry.handler(cartOf(entry), { ...options, pool: 'carts', log });
+    const server = createServer(entry.nodeListener(route));
+    await once(server.listen(portOf(`${version} handler`), '127.0.0.1'), 'listening');
+    stops.push(() => server.close().closeAllConnections());
+  }
 });
 
 afterAll(async () => {
@@ -166,14 +159,13 @@ async function read(
 function outcomeOf(answer: Promise<unknown>): Promise<string> {
   return answer.then(
     String,
-    (error: unknown) => `${(error as today.CallError).code}: ${(error as Error).message}`,
+    (error: unknown) => `${(error as rpc.CallError).code}: ${(error as Error).message}`,
   );
 }
 
 /** Leaves a page while the bank holds its call. */
-async function interrupt(mix: Mix, method: 'buy' | 'pay' | 'tell', note?: string) {
+async function interrupt(mix: Mix, method: 'buy' | 'pay' | 'tell') {
   const { cart, entries } = load(mix);
-  if (note !== undefined) await cart.write(note);
   const visitor = crypto.randomUUID();
   const items: number[] = [];
   held.add(visitor);
@@ -189,9 +181,6 @@ async function interrupt(mix: Mix, method: 'buy' | 'pay' | 'tell', note?: string
 }
 
 const linesOf = (cart: Cart): Promise<string> => outcomeOf(cart.view());
-/** An error that names the version, or the feature, that is missing. The text of a handler's exception is only logged. */
-const refusal =
-  /^(old-server|timeout|state-refused|invalid-argument|failed): .*(0\.[34]|steps|checkpoint|not the token|token is malformed|log says why)/;
 
 const named = mixes.map((mix) => [mix.name, mix] as const);
 
@@ -209,15 +198,10 @@ describe.each(named)('%s', (_, mix) => {
     expect(await cart.view()).toEqual([line, 'é\n', 0, 1, 0, 1]);
   });
 
-  test('pays once, or refuses before the first step', async () => {
+  test('pays once', async () => {
     const { cart } = load(mix);
     const visitor = crypto.randomUUID();
-    const outcome = [await outcomeOf(cart.pay(visitor)), charges.get(visitor)?.size, await cart.add('tea')];
-    expect(outcome).toEqual(
-      mix.hasSteps || mix.server === 'old' ? ['1', 1, 2] : [expect.stringMatching(refusal), undefined, 1],
-    );
-    if (String(outcome[0]).includes('log says why'))
-      await until(() => expect(logs.get(mix.port)?.()).toContain('steps need rserpool 0.4'));
+    expect([await cart.pay(visitor), charges.get(visitor)?.size, await cart.add('tea')]).toEqual([1, 1, 2]);
   });
 });
 
@@ -252,54 +236,27 @@ describe.each(named)('%s', (_, mix) => {
     }
   });
 
-  if (mix.hasCheckpoints)
-    test('leaves a stream at a checkpoint, which every mix continues or refuses', async () => {
-      for (const next of mixes) {
-        const { visitor, stored } = await interrupt(mix, 'tell');
-        const { cart } = load(next, stored);
-        const outcome = [
-          await outcomeOf(read(cart.tell(visitor))),
-          await linesOf(cart),
-          charges.get(visitor)?.size,
-        ];
-        expect
-          .soft(outcome, next.name)
-          .toEqual(
-            next.hasCheckpoints
-              ? ['3,4', 'word,word,word,word', 4]
-              : [expect.stringMatching(refusal), 'word,word', 3],
-          );
-      }
-    });
+  test('leaves a stream in a step, which every mix resumes', async () => {
+    for (const next of mixes) {
+      const { visitor, stored } = await interrupt(mix, 'tell');
+      const { cart } = load(next, stored);
+      const outcome = [
+        await outcomeOf(read(cart.tell(visitor))),
+        await linesOf(cart),
+        charges.get(visitor)?.size,
+      ];
+      expect.soft(outcome, next.name).toEqual(['1,2,3,4', 'word,word,word,word', 4]);
+    }
+  });
 
-  if (mix.hasSteps)
-    test('leaves a call in a step, which every mix finishes or leaves to one that can', async () => {
-      // Side by side, since a page looks for a newer gateway until its timeout.
-      await Promise.all(
-        mixes.map(async (next) => {
-          const { visitor, stored } = await interrupt(mix, 'pay');
-          const { cart, entries } = load(next, stored);
-          expect.soft(await outcomeOf(cart.add('cable')), next.name).toMatch(/^[a-z-]+: /);
-          expect.soft(await outcomeOf(cart.pay(visitor)), next.name).toMatch(next.hasSteps ? /^1$/ : refusal);
-          const last = load(mix, entries).cart;
-          if (!next.hasSteps) await outcomeOf(last.pay(visitor));
-          expect.soft([await linesOf(last), charges.get(visitor)?.size], next.name).toEqual(['paid', 1]);
-        }),
-      );
-    });
-});
-
-test('after a rollback, a page opens a large state only if its stream with checkpoints had ended', async () => {
-  const [before, after] = ['new', 'old'].map((age) =>
-    mixes.find(({ name }) => name === `${age} page, ${age} gateway, ${age} server`),
-  ) as [Mix, Mix];
-  const { visitor, stored } = await interrupt(before, 'tell', 'x'.repeat(5_000));
-  const stranded = load(after, stored);
-  await expect(stranded.cart.view()).rejects.toMatchObject({ code: 'state-refused' });
-  stranded.entries.delete('cart');
-  expect(await load(after, stranded.entries).cart.view()).toEqual([]);
-
-  const finished = load(before, stored);
-  await read(finished.cart.tell(visitor));
-  expect(await load(after, finished.entries).cart.view()).toHaveLength(4);
+  test('leaves a call in a step, which every mix finishes before any other change', async () => {
+    for (const next of mixes) {
+      const { visitor, stored } = await interrupt(mix, 'pay');
+      const { cart, entries } = load(next, stored);
+      expect.soft(await outcomeOf(cart.add('cable')), next.name).toMatch(/^unfinished: /);
+      expect.soft(await outcomeOf(cart.pay(visitor)), next.name).toBe('1');
+      const last = load(mix, entries).cart;
+      expect.soft([await linesOf(last), charges.get(visitor)?.size], next.name).toEqual(['paid', 1]);
+    }
+  });
 });

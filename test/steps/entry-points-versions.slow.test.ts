@@ -1,4 +1,4 @@
-// Processes of 0.5.0, of `rserpool` and of `rserpool/rpc` continue each other's calls. An HTTP server without any of their code counts the effects.
+// Processes of this tree, and of both entry points of 0.8.0, continue each other's calls. An HTTP server without any of their code counts the effects.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { ServerResponse } from 'node:http';
@@ -6,17 +6,18 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { CliProcess } from '@rserpool/testkit/cli-process';
-import { builtRelease } from '@rserpool/testkit/releases';
+import { builtRelease, lastRelease } from '@rserpool/testkit/releases';
 import { until } from '@rserpool/testkit/until';
 import { Registrar, silent } from 'rserpool';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { cleanUp, current, project } from '../releases/project.ts';
 
 const programs = new URL('entry-points', import.meta.url).href;
+const release = project(await builtRelease(lastRelease), programs);
 const installs = {
-  '0.5.0': { folder: project(await builtRelease('a936db05'), programs), entry: 'rserpool' },
-  rserpool: { folder: project(current, programs), entry: 'rserpool' },
-  'rserpool/rpc': { folder: project(current, programs), entry: 'rserpool/rpc' },
+  '0.8.0 rserpool': { folder: release, entry: 'rserpool' },
+  '0.8.0 rserpool/rpc': { folder: release, entry: 'rserpool/rpc' },
+  'this tree': { folder: project(current, programs), entry: 'rserpool/rpc' },
 };
 type Kind = keyof typeof installs;
 const kinds = Object.keys(installs) as Kind[];
@@ -111,7 +112,7 @@ test.each(pairs)('a server of %s is killed in a step, and one of %s continues', 
   const registrar = await startRegistrar();
   const first = await startServer(killed, registrar);
   // The journals of `tryCard` have a placeholder and a subclass of CallError.
-  const variants = killed === 'rserpool/rpc' ? [false] : [false, true];
+  const variants = killed === '0.8.0 rserpool' ? [false, true] : [false];
   const calls = kinds.flatMap((client) =>
     variants.flatMap((triesCard) =>
       ['session', 'key'].map((scope) => {
@@ -152,7 +153,7 @@ describe('with a pool of each kind', () => {
     'all others continue the tokens of a client of %s at a server of %s',
     async (client, server) => {
       const home = pools[server];
-      const triesCard = server !== 'rserpool/rpc';
+      const triesCard = server === '0.8.0 rserpool';
       for (const [nextClient, nextServer] of pairs) {
         const order = `token of ${client} at ${server}, for ${nextClient} at ${nextServer}`;
         const [input, away] = [{ order, triesCard }, pools[nextServer]];
@@ -175,7 +176,9 @@ describe('with a pool of each kind', () => {
   test.each(['token', 'key'])(
     'all clients and servers derive the same step keys from one %s',
     async (scope) => {
-      const { token } = await checkOut('0.5.0', pools['0.5.0'].registrar, { input: { order: 'first' } });
+      const { token } = await checkOut('0.8.0 rserpool', pools['0.8.0 rserpool'].registrar, {
+        input: { order: 'first' },
+      });
       const order = `the same ${scope}`;
       const request = { input: { order }, ...(scope === 'key' ? { key: order } : { from: token }) };
       for (const [client, server] of pairs) await checkOut(client, pools[server].registrar, request);
@@ -186,14 +189,17 @@ describe('with a pool of each kind', () => {
   );
 
   test.each(kinds)(
-    'rserpool/rpc writes no placeholder for a client of %s, which resumes at 0.5.0',
+    'this tree writes no placeholder for a client of %s, which resumes at a server that does',
     async (client) => {
       const input = { order: `rejected for ${client}`, triesCard: true };
-      const rejected = await checkOut(client, pools['rserpool/rpc'].registrar, { input });
+      const rejected = await checkOut(client, pools['this tree'].registrar, { input });
       expect(rejected['code']).toBe('unfinished');
       expect(rejected['message']).toContain("step 'notify'");
 
-      const resumed = await checkOut(client, pools['0.5.0'].registrar, { input, from: rejected['token'] });
+      const resumed = await checkOut(client, pools['0.8.0 rserpool'].registrar, {
+        input,
+        from: rejected['token'],
+      });
       expect(resumed).toMatchObject({ result: { cents: priceOf(input.order), declined: 'expired' } });
       const got = effectsOf(input.order);
       expect(got.map(({ step }) => step)).toEqual(['quote', 'notify', 'notify', 'card', 'charge', 'ship']);

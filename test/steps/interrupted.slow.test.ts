@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CliProcess, runCli, startRegistrar } from '@rserpool/testkit/cli-process';
 import { lacks, missingLinux } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
-import { connect, serve, silent } from 'rserpool';
+import { connect, serve, silent } from 'rserpool/rpc';
 import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
 import { compileProgram } from '../packed-library.ts';
 import { cleanUp, temporaryFolder } from '../releases/project.ts';
@@ -48,7 +48,6 @@ async function securedPools(outside: Outside) {
   });
   const served = await serve('outside', outside, {
     ...as('server'),
-    strict: true,
     signals: false,
     methods: ['quote', 'act', 'charge', 'ship', 'model'],
   });

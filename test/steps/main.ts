@@ -1,5 +1,5 @@
 // main.ts [changed]: serves the three services. The changed classes have a new field, and a new step before all others.
-import { connect, serve } from 'rserpool';
+import { connect, serve } from 'rserpool/rpc';
 import type { Outside, Part } from './outside.ts';
 import { Agent, Cart, Import } from './services.ts';
 import type { ServiceCall } from './services.ts';
@@ -33,7 +33,6 @@ class ChangedImport extends Import {
 
 const isChanged = process.argv[2] === 'changed';
 const options = {
-  strict: true,
   context: connect<Outside>('outside', { timeoutMs: 60_000 }),
   drainTimeoutMs: 1_000,
   rebalanceIntervalMs: Infinity, // or a session could leave before the fault

@@ -1,7 +1,7 @@
 // What the services act on: a price list, a bank, a carrier, tools and a model. Each acts once for each idempotency key.
 import { randomUUID } from 'node:crypto';
-import { CallError } from 'rserpool';
-import type { Call } from 'rserpool';
+import { CallError } from 'rserpool/rpc';
+import type { Call } from 'rserpool/rpc';
 
 export interface Part {
   readonly word?: string;

@@ -1,6 +1,6 @@
 // Three services whose author knows the four rules of steps, and nothing else of failover.
-import { CallError } from 'rserpool';
-import type { Call, Methods } from 'rserpool';
+import { CallError } from 'rserpool/rpc';
+import type { Call, Methods } from 'rserpool/rpc';
 import type { Outside, Part } from './outside.ts';
 
 export type ServiceCall = Call<Methods<Outside>>;

@@ -1,5 +1,5 @@
 // What users do with the services, where that is interrupted, and what must come of it. No user retries anything.
-import type { CallError, Sessions } from 'rserpool';
+import type { CallError, Sessions } from 'rserpool/rpc';
 import { expect } from 'vitest';
 import { wordsPerTurn } from './outside.ts';
 import type { Effect } from './outside.ts';

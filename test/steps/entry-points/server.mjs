@@ -16,7 +16,7 @@ async function send(order, step, { key }) {
   return response.json();
 }
 
-/** These steps have outcomes that only the released entry points record. @returns why the card was declined */
+/** These steps have outcomes that only `serve` from the root of 0.8.0 records. @returns why the card was declined */
 async function tryCard(order, call) {
   await call.step('notify', async (step) => {
     await send(order, 'notify', step);
