@@ -1,5 +1,5 @@
 // The billing service. Its ledger has an entry for each idempotency key; a real one would be a table with a unique column.
-import type { Call } from 'rserpool';
+import type { Call } from 'rserpool/rpc';
 
 interface Charge {
   readonly account: string;

@@ -1,7 +1,7 @@
 // The chat service. It stores nothing: each chat is in the token that its page keeps.
 import { randomUUID } from 'node:crypto';
-import { CallError, connect } from 'rserpool';
-import type { Call } from 'rserpool';
+import { CallError, connect } from 'rserpool/rpc';
+import type { Call } from 'rserpool/rpc';
 import type { billing } from './billing.ts';
 import { isComplete, nextWord } from './model.ts';
 
@@ -24,7 +24,7 @@ export class Chat {
 
   /** Pages cannot call billing, and so see only their own account. */
   totalCents(_: undefined, call: Call<typeof context>): Promise<number> {
-    return call.context.billing.totalCents(this.account, { parent: call });
+    return call.context.billing.totalCents(this.account, { signal: call.signal });
   }
 
   ask(question: string): void {
@@ -34,20 +34,20 @@ export class Chat {
     this.exchanges.push({ question, answer: '' });
   }
 
-  /** Writes what the answers still lack. The state says what that is, so a run after a failover and a new call both go on from there. */
+  /** Writes the answers that are missing. Each word is a step, so a run after a failover or a reload replays those that are paid for. */
   async *answer(
     _: undefined,
     call: Call<typeof context>,
   ): AsyncGenerator<{ index: number; word: string; pid: number }> {
-    await call.checkpoint(); // from here on, each word travels together with the state that has it
     for (const [index, exchange] of this.exchanges.entries()) {
       while (!isComplete(exchange.answer)) {
-        const word = await nextWord(exchange.answer);
-        // With `parent`, a run that repeats this step has the same key. That needs the same input, so the random word is not in it.
-        await call.context.billing.charge({ account: this.account, cents: 1 }, { parent: call });
+        const { word, pid } = await call.step(`word ${index}.${exchange.answer.length}`, async (step) => {
+          const next = await nextWord(exchange.answer);
+          await call.context.billing.charge({ account: this.account, cents: 1 }, { parent: step });
+          return { word: next, pid: process.pid };
+        });
         exchange.answer += word;
-        yield { index, word, pid: process.pid };
-        await call.checkpoint();
+        yield { index, word, pid };
       }
     }
   }

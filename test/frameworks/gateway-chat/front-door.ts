@@ -48,7 +48,7 @@ export async function startFrontDoor(
   process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
   const outfile = join(folder, 'public/rserpool-browser.js');
   const stdin = {
-    contents: "export * from 'rserpool/browser';",
+    contents: "export * from 'rserpool/rpc/browser';",
     resolveDir: fileURLToPath(new URL('.', import.meta.url)),
   };
   await build({ stdin, outfile, bundle: true, format: 'esm' });

@@ -1,11 +1,11 @@
-// Drives a chat with checkpoints in Chromium behind nginx, through killed servers and gateways, a deploy, a reload and a second question. Text, history and bill must agree.
+// Drives a chat with steps in Chromium behind nginx, through killed servers and gateways, a deploy and a reload. Text, history and bill must agree.
 // Then the same browser runs the recipe of docs/tools/http-gateway.md.
 // No clock decides: billing books a word in the middle of each answer, and holds its reply back until the event has happened.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import type { Page } from 'playwright-core';
-import type { ServerHook } from 'rserpool';
+import type { ServerHook } from 'rserpool/rpc';
 import { checkBrowserRecipe } from '../browser-recipe.ts';
 import { limitMs, startBrowser } from '../browsers.ts';
 import { startSite } from './site.ts';
@@ -61,16 +61,11 @@ async function ask(tab: Page, question: string): Promise<void> {
   await tab.getByLabel('Question').press('Enter');
 }
 
-async function askMeanwhile(): Promise<void> {
-  await ask(page, 'Is this the second question?');
-  await until('the second question', async () => (await answersOf(page)).length === questions.length);
-}
-
 function hasHeldChargeComeAgain(): boolean {
   return ([...charges.values()][answers.length * wordsPerAnswer + wordsBefore] ?? 0) > 1;
 }
 
-/** Lets the open answer grow to this length. Its next word is then paid for, but in no checkpoint. @returns its text */
+/** Lets the open answer grow to this length. Its next word is then paid for, but not in the journal. @returns its text */
 async function holdAfter(words: number): Promise<string> {
   let text = '';
   heldAt = answers.length * wordsPerAnswer + words + 1;
@@ -133,7 +128,6 @@ for (const [event, question, version, signal] of [
 for (const [event, question, happen] of [
   ['killed gateways', 'And without a gateway?', () => site.killGateways()],
   ['reload', 'And after a reload?', () => load(page, () => page.reload())],
-  ['second question', 'May I ask meanwhile?', askMeanwhile],
 ] as const) {
   heldAt = 0;
   await ask(page, question);

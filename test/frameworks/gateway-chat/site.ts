@@ -2,8 +2,8 @@
 import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { Registrar, serve } from 'rserpool';
-import type { ServerHook } from 'rserpool';
+import { Registrar, serve } from 'rserpool/rpc';
+import type { ServerHook } from 'rserpool/rpc';
 import { billing } from './billing.ts';
 import { type FrontDoor, startFrontDoor } from './front-door.ts';
 

@@ -1,5 +1,5 @@
 // A chat server before the deploy.
-import { serve } from 'rserpool';
+import { serve } from 'rserpool/rpc';
 import { Chat, options } from './chat.ts';
 
 await serve('chats', Chat, options);

@@ -1,5 +1,5 @@
 // A chat server after the deploy: chats have a title. Version 1 keeps fields that it does not know, so a rollback loses nothing.
-import { serve } from 'rserpool';
+import { serve } from 'rserpool/rpc';
 import { Chat, options } from './chat.ts';
 import type { History } from './chat.ts';
 
