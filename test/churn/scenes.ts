@@ -7,7 +7,8 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { runJobs } from '@rserpool/run';
 import { AnsweringServer, readStatus } from '@rserpool/sara';
-import { PoolElement, PoolUser, connect, serve, silent } from 'rserpool';
+import { PoolElement, PoolUser, silent } from 'rserpool';
+import { connect, serve } from 'rserpool/rpc';
 import { startLightWorker } from '../../packages/run/test/light-worker.ts';
 import { SipCall } from '../host-failures/peers/sip.ts';
 import { readHttp } from '../host-failures/peers/sockets.ts';
@@ -115,7 +116,7 @@ export const scenes: Readonly<Record<string, Scene>> = {
     },
     async visit(wave) {
       await join(wave, ({ name }) =>
-        serve(pool, { who: () => name }, { ...quiet, policy: { name: 'round-robin' } }),
+        serve(pool, { who: () => name }, { ...quiet, methods: ['who'], policy: { name: 'round-robin' } }),
       );
       await Promise.all([
         wave.reachAll((signal) => readHttp(urlOf(8000), signal)),

@@ -1,7 +1,7 @@
 // The client of every scenario. It calls and streams without end, and compares each answer with a count of its own.
 // It prints a line of JSON for each fault and each slow answer, and its tally twice a second.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connect } from 'rserpool';
+import { connect } from 'rserpool/rpc';
 
 /** The class of deploy/server.mjs. */
 type Order = new () => {

@@ -39,26 +39,23 @@ test.each([
   'sctp/src/endpoint/',
   'transport/src/tcp/tcp-transport.ts',
   'wire/src/enrp/',
-])('rserpool/handler leaves out %s', (path) => {
+])('rserpool/rpc/handler leaves out %s', (path) => {
   const loaded = (entry: string) => loadedBy(entry).sources.filter((source) => source.includes(path));
   expect(loaded('index.js')).not.toEqual([]);
-  expect(loaded('handler.js')).toEqual([]);
   expect(loaded('rpc-handler.js')).toEqual([]);
 });
 
 test.each(['node:dgram', 'node:tls', 'node:worker_threads'])(
-  'rserpool/handler does not import %s',
+  'rserpool/rpc/handler does not import %s',
   (name) => {
     expect(loadedBy('index.js').builtIns).toContain(name);
-    expect(loadedBy('handler.js', 'rpc-handler.js').builtIns).not.toContain(name);
+    expect(loadedBy('rpc-handler.js').builtIns).not.toContain(name);
   },
 );
 
 test('no module is in two chunks, so the entries share all module state', () => {
   const { sources } = loadedBy(
     'index.js',
-    'handler.js',
-    'testing.js',
     'agent.js',
     'operations.js',
     'rpc.js',
@@ -93,25 +90,26 @@ describe.each([
   const run = (code: string, ...flags: string[]): string =>
     execFileSync(process.execPath, [flag, ...flags, '-e', code], { cwd: project, encoding: 'utf8' }).trim();
 
-  test.each(['handler', 'testing', 'agent', 'operations', 'rpc', 'rpc/handler', 'rpc/testing'])(
+  test.each(['agent', 'operations', 'rpc', 'rpc/handler', 'rpc/testing'])(
     'rserpool/%s can be loaded first, and classes are shared',
     (entry) => {
       const code = `${load}('rserpool/${entry}');
-      console.log(new Set([${load}('rserpool'), ${load}('rserpool/handler'), ${load}('rserpool/rpc'), ${load}('rserpool/rpc/handler')].map((each) => each.CallError.prototype)).size + ' class');`;
-      expect(run(code)).toBe('1 class');
+      const [root, rpc, web] = [${load}('rserpool'), ${load}('rserpool/rpc'), ${load}('rserpool/rpc/handler')];
+      console.log(new Set([rpc.CallError.prototype, web.CallError.prototype]).size, root.Registrar === rpc.Registrar);`;
+      expect(run(code)).toBe('1 true');
     },
   );
 
-  test('both browser entries have one CallError, and know the sessions of each other', () => {
-    const code = `const [old, rpc] = [${load}('rserpool/browser'), ${load}('rserpool/rpc/browser')];
-      old.clearSession(rpc.connect('/api').session());
-      try { rpc.connect('/api', { retries: 1 }) } catch (error) { console.log(error instanceof old.CallError) }`;
+  test('the browser entry knows its sessions, and throws its own CallError', () => {
+    const code = `const { CallError, clearSession, connect } = ${load}('rserpool/rpc/browser');
+      clearSession(connect('/api').session());
+      try { connect('/api', { retries: 1 }) } catch (error) { console.log(error instanceof CallError) }`;
     expect(run(code)).toBe('true');
   });
 
   test.each([
-    ['rserpool/handler', 'handler({}, {})'],
-    ['rserpool/browser', 'clearSession({})'],
+    ['rserpool/rpc/handler', 'handler({}, {})'],
+    ['rserpool/rpc/browser', 'clearSession({})'],
   ])('a stack from %s names the TypeScript line that made the error', (entry, call) => {
     const code = `try { (${load}('${entry}')).${call} } catch (error) { console.log(error.stack) }`;
     const stack = run(code, '--enable-source-maps');

@@ -29,22 +29,23 @@ const command = 'node_modules/.bin/rserpool';
 const commonJsFiles = {
   'package.json': '{}',
   'typed.mts': `
-    import { connect } from 'rserpool';
+    import { connect } from 'rserpool/rpc';
     ${typedOrder}
     // @ts-expect-error apples are counted in numbers
     await connect<typeof Order>('orders').session().add({ apples: 'two' });`,
   'order.test.js': `
-    const { Registrar, connect, serve } = require('rserpool');
+    const { Registrar, connect, serve } = require('rserpool/rpc');
     ${order}
     test('an order survives its server', async () => {
       const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
       const registrars = [registrar.asapAddress];
-      const first = await serve('orders', Order, { registrars });
+      const options = { methods: ['add'], key: '5a'.repeat(32), registrars };
+      const first = await serve('orders', Order, options);
       const orders = connect('orders', { registrars });
       const order = orders.session();
       await order.add({ apples: 2 });
       await first.abort();
-      const second = await serve('orders', Order, { registrars });
+      const second = await serve('orders', Order, options);
       expect(await order.add({ apples: 3 })).toBe(5);
       await orders.close();
       await second.drain();

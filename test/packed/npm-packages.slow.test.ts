@@ -25,13 +25,14 @@ const project = mkdtempSync(join(tmpdir(), 'rserpool-npm-'));
 afterAll(() => rmSync(project, { recursive: true }));
 
 const program = `
-import { connect, Registrar, serve } from 'rserpool';
+import { Registrar } from 'rserpool';
+import { connect, serve } from 'rserpool/rpc';
 
 async function main(): Promise<void> {
   const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
   const registrars = [registrar.asapAddress];
   const greeter = { hello: ({ name }: { name: string }) => \`Hello, \${name}\` };
-  const server = await serve('greeter', greeter, { registrars, asapIn: 'worker' });
+  const server = await serve('greeter', greeter, { methods: ['hello'], registrars, asapIn: 'worker' });
   const pool = connect<typeof greeter>('greeter', { registrars });
   const text: string = await pool.hello({ name: 'Carl' });
   console.log(text);
@@ -99,9 +100,9 @@ test.each([
   ],
   ['a bundler', 'bundled.mts', 'bundled.mjs', ['--module', 'esnext', '--moduleResolution', 'bundler']],
 ])('strict types, and a program that works: %s', (_how, source, built, options) => {
-  const subpaths = `export { testPool } from 'rserpool/testing'; export { PoolAgent } from 'rserpool/agent';
-    export { serve as rpcServe } from 'rserpool/rpc'; export { handler } from 'rserpool/rpc/handler';
-    export { unfinished } from 'rserpool/rpc/browser'; export { testPool as rpcTestPool } from 'rserpool/rpc/testing';`;
+  const subpaths = `export { PoolAgent } from 'rserpool/agent';
+    export { handler } from 'rserpool/rpc/handler';
+    export { unfinished } from 'rserpool/rpc/browser'; export { testPool } from 'rserpool/rpc/testing';`;
   writeFileSync(join(project, source), program + subpaths);
   expect(compile(source, options)).toEqual({ code: 0, output: '' });
   expect(runGreeter(built)).toEqual({ code: 0, output: 'Hello, Carl' });
@@ -110,19 +111,21 @@ test.each([
 test('import and require share their types, with what a program adds to them', () => {
   writeFileSync(
     join(project, 'required.cts'),
-    `import { type Call, PoolUser } from 'rserpool';
+    `import { PoolUser } from 'rserpool';
+    import type { Call } from 'rserpool/rpc';
     export { simulate } from 'rserpool/simulator';
-    declare module 'rserpool' { interface Call { tenant: string } }
+    declare module 'rserpool/rpc' { interface Call { tenant: string } }
     export const make = () => new PoolUser();
     export const who = (call: Call): string => call.user + call.tenant + call.key;`,
   );
   writeFileSync(
     join(project, 'imported.mts'),
-    `import { type Call, connect, type PoolUser, serve } from 'rserpool';
+    `import type { PoolUser } from 'rserpool';
+    import { type Call, connect, serve } from 'rserpool/rpc';
     import { make, simulate } from './required.cjs';
-    declare module 'rserpool' { interface Call { user: string } }
+    declare module 'rserpool/rpc' { interface Call { user: string } }
     export const user = (): PoolUser => make();
-    export const start = () => serve('a', { who: (_: null, call: Call) => call.user + call.tenant + call.key }, { around: (call, next) => ((call.user = call.tenant), next()) });
+    export const start = () => serve('a', { who: (_: null, call: Call) => call.user + call.tenant + call.key }, { methods: ['who'], around: (call, next) => ((call.user = call.tenant), next()) });
     export const pool = () => connect<{ who(): string }>('a');
     console.log(typeof simulate);`,
   );
@@ -184,42 +187,40 @@ test('it has all that the releases exported, also their plumbing, and nothing of
   });
 });
 
-test.each(['rserpool/browser', 'rserpool/rpc/browser'])(
-  "a page compiles against '%s' without Node's types",
-  (entry) => {
-    const page = `import { CallError, connect } from '${entry}';
+test("a page compiles against 'rserpool/rpc/browser' without Node's types", () => {
+  const page = `import { CallError, connect } from 'rserpool/rpc/browser';
     declare class Cart { add(sku: string): Date; lines(): AsyncGenerator<bigint> }
     const carts = connect<typeof Cart>('/api/carts');
     export async function use(): Promise<[Date, string]> {
-      const cart = carts.session({ storage: sessionStorage });
+      const cart = carts.session({ storage: localStorage });
       for await (const line of cart.lines()) console.log(line + 1n);
       // @ts-expect-error the input is a text
       await cart.add(1);
       return [await cart.add('tea'), await cart.save()];
     }
     console.log(new CallError('sold-out', '').code);`;
-    writeFileSync(join(project, 'page.mts'), page);
-    const compilerOptions = { strict: true, module: 'nodenext', lib: ['es2022', 'dom'], types: [] };
-    writeFileSync(join(project, 'page.json'), JSON.stringify({ compilerOptions, files: ['page.mts'] }));
-    const tsc = join(root, 'node_modules/typescript-native/bin/tsc');
-    expect(run(process.execPath, [tsc, '-p', 'page.json'])).toEqual({ code: 0, output: '' });
-    expect(run(process.execPath, ['page.mjs'])).toEqual({ code: 0, output: 'sold-out' });
-  },
-);
+  writeFileSync(join(project, 'page.mts'), page);
+  const compilerOptions = { strict: true, module: 'nodenext', lib: ['es2022', 'dom'], types: [] };
+  writeFileSync(join(project, 'page.json'), JSON.stringify({ compilerOptions, files: ['page.mts'] }));
+  const tsc = join(root, 'node_modules/typescript-native/bin/tsc');
+  expect(run(process.execPath, [tsc, '-p', 'page.json'])).toEqual({ code: 0, output: '' });
+  expect(run(process.execPath, ['page.mjs'])).toEqual({ code: 0, output: 'sold-out' });
+});
 
 test('the manual lists and drains servers from a program, with import and with require', () => {
   const manual = readFileSync(join(root, 'docs/reference/configuration.md'), 'utf8');
   const [, imports = '', steps = ''] =
     /```js\n(import .*operations';).*\n\nconst options = .*([^`]*)```/.exec(manual) ?? [];
   const source = `${imports}
-    import { Registrar, RSerPoolError, serve, silent } from 'rserpool';
+    import { Registrar, RSerPoolError, silent } from 'rserpool';
+    import { serve } from 'rserpool/rpc';
     import { makeCredentials } from 'rserpool/operations';
     async function main(): Promise<void> {
       await makeCredentials('keys');
       const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', credential: 'keys/registrar' });
       const common = { registrars: [registrar.asapAddress], credential: 'keys/server', log: silent };
       const servers = await Promise.all(
-        [1, 2].map((elementId) => serve('orders', { add: () => 0 }, { ...common, elementId, labels: { host: 'web-' + elementId } })),
+        [1, 2].map((elementId) => serve('orders', { add: () => 0 }, { ...common, methods: ['add'], elementId, labels: { host: 'web-' + elementId } })),
       );
       const options = { registrars: [registrar.enrpAddress], credential: 'keys/operator' };
       ${steps}

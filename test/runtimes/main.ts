@@ -74,12 +74,8 @@ function checkFailovers(command: string[]): void {
     run(project, 'env', `RSERPOOL_TRANSPORT=${transport}`, ...command, 'failover.mjs', ...command);
 }
 
-function checkUnwinding(command: string[]): void {
-  for (const entry of ['rserpool', 'rserpool/rpc']) checkUnwindingOf(entry, command);
-}
-
-function checkUnwindingOf(entry: string, [program = '', ...args]: string[]): void {
-  const { status, stdout, stderr } = spawnSync(program, [...args, 'unwind.mjs', entry], {
+function checkUnwinding([program = '', ...args]: string[]): void {
+  const { status, stdout, stderr } = spawnSync(program, [...args, 'unwind.mjs'], {
     cwd: project,
     env,
     encoding: 'utf8',

@@ -2,8 +2,9 @@
 //   node library.js ROLE [PORT [PLANTED_LEAK]]
 import { openSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { PoolElement, PoolUser, connect, serve } from 'rserpool';
+import { PoolElement, PoolUser } from 'rserpool';
 import type { PoolElementParameter } from 'rserpool';
+import { connect, serve } from 'rserpool/rpc';
 
 const [role = '', port, plant = ''] = process.argv.slice(2);
 
@@ -27,7 +28,7 @@ const plants: Record<string, (server: PoolElementParameter) => void> = {
 };
 
 const roles: Record<string, () => unknown> = {
-  serve: () => serve('counters', Counter, { strict: true, methods: ['add'], timeoutMs: Infinity }),
+  serve: () => serve('counters', Counter, { methods: ['add'], timeoutMs: Infinity }),
 
   element: () =>
     PoolElement.register({

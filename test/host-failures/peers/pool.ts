@@ -1,7 +1,8 @@
 // Members and clients of pools, for a job. Servers answer with the id of their job.
 import assert from 'node:assert/strict';
-import { PoolElement, PoolUser, serve } from 'rserpool';
+import { PoolElement, PoolUser } from 'rserpool';
 import type { PoolElementOptions, PoolElementParameter } from 'rserpool';
+import { serve } from 'rserpool/rpc';
 import type { Job } from '../job.ts';
 import { pool } from '../row.ts';
 
@@ -41,7 +42,7 @@ export async function startCallServer(job: Job): Promise<void> {
     }
   }
   const server = await job.retry('the registration of a new server', () =>
-    serve(pool, Named, { ...job.network, strict: true, methods: ['who'], timeoutMs: 10_000 }),
+    serve(pool, Named, { ...job.network, methods: ['who'], timeoutMs: 10_000 }),
   );
   job.defer(() => server.abort());
 }

@@ -1,7 +1,8 @@
 // The roles of the library, with its default log. Clients pass on what they get over HTTP.
 //   node library.js ROLE
 import { createServer } from 'node:http';
-import { PoolElement, PoolUser, Registrar, connect, serve } from 'rserpool';
+import { PoolElement, PoolUser, Registrar } from 'rserpool';
+import { connect, serve } from 'rserpool/rpc';
 import { pool, ports } from '../row.ts';
 
 /** Its methods are a job's to call. `fail` makes the library write to the log. */
@@ -25,7 +26,6 @@ const roles: Record<string, () => Promise<unknown> | undefined> = {
   serve: () =>
     serve(pool, Counter, {
       ...waitsForRegistrar,
-      strict: true,
       methods: ['add', 'fail'],
       probes: `0.0.0.0:${ports.metrics}`,
     }),
@@ -61,8 +61,8 @@ const roles: Record<string, () => Promise<unknown> | undefined> = {
   },
 
   async handler() {
-    const { handler, nodeListener } = await import('rserpool/handler');
-    const route = handler(Counter, { pool, methods: ['add', 'fail'], unwind: true });
+    const { handler, nodeListener } = await import('rserpool/rpc/handler');
+    const route = handler(Counter, { pool, methods: ['add', 'fail'] });
     listen(createServer(nodeListener(route)));
   },
 };

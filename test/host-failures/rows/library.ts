@@ -1,8 +1,8 @@
 // The roles of the library, in programs/library.ts.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connect } from 'rserpool';
-import { connect as connectBrowser } from 'rserpool/browser';
+import { connect } from 'rserpool/rpc';
+import { connect as connectBrowser } from 'rserpool/rpc/browser';
 import type { Job } from '../job.ts';
 import { request, startCallServer, startMessageServer } from '../peers/pool.ts';
 import { expectMetrics, expectPage, urlOf } from '../peers/sockets.ts';

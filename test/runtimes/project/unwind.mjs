@@ -1,10 +1,7 @@
 // A discarded run leaves unhandled rejections behind. The process must survive those, and must still end at an unrelated one.
 import { setTimeout as sleep } from 'node:timers/promises';
-
-const [entry] = process.argv.slice(2);
-const { connect } = await import(`${entry}/browser`);
-const { handler } = await import(`${entry}/handler`);
-const flags = entry === 'rserpool' ? { unwind: true } : {};
+import { connect } from 'rserpool/rpc/browser';
+import { handler } from 'rserpool/rpc/handler';
 
 async function checkOut(_, call) {
   const fail = async (name) => await call.step(name, () => Promise.reject(new Error('status 503')));
@@ -20,7 +17,7 @@ async function checkOut(_, call) {
 
 const route = handler(
   { checkOut },
-  { pool: 'shop', key: '5e'.repeat(32), methods: ['checkOut'], owner: () => 'ada', log() {}, ...flags },
+  { pool: 'shop', key: '5e'.repeat(32), methods: ['checkOut'], owner: () => 'ada', log() {} },
 );
 const shop = connect('http://localhost/api', {
   timeoutMs: 60_000,

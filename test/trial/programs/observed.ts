@@ -1,27 +1,15 @@
 // `serve` and `connect` with observers. The bundler gives examples/shop this module for 'rserpool/rpc', so the shop runs unchanged.
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import * as library from 'rserpool';
-import type { Log, Pool, ServeOptions, Sessions } from 'rserpool';
+import { PoolElement } from 'rserpool';
+import * as library from 'rserpool/rpc';
+import type { Log, Pool, ServeOptions, Sessions } from 'rserpool/rpc';
 import { nowMs, report } from '../events.ts';
 import { patienceMs } from '../traffic/examiner.ts';
 
-export { CallError } from 'rserpool';
+export { CallError } from 'rserpool/rpc';
 
 const shopPools = ['carts', 'payments'];
-
-/** The shop uses 'rserpool/rpc' if the package has it. The other pools use 'rserpool', so that the trial covers both. */
-async function loadShopLibrary(): Promise<Pick<typeof library, 'connect' | 'serve'>> {
-  try {
-    return (await import('rserpool/rpc')) as unknown as typeof library; // these observers need only what both have
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ERR_PACKAGE_PATH_NOT_EXPORTED') throw error;
-    return library;
-  }
-}
-
-const shopLibrary = await loadShopLibrary();
-const libraryOf = (pool: string): typeof shopLibrary => (shopPools.includes(pool) ? shopLibrary : library);
 
 function reportLeft(elementId: number, reason: string): void {
   report({ event: 'left', elementId, reason, sinceMs: nowMs() });
@@ -70,7 +58,7 @@ export async function serve(
   };
   // The file service reports its work itself, so that servers without hooks are tried too.
   const hooks = shopPools.includes(pool) ? { around } : {};
-  const { id: elementId, signal } = await libraryOf(pool).serve<object>(pool, handlers, {
+  const { id: elementId, signal } = await library.serve<object>(pool, handlers, {
     ...options,
     ...hooks,
     log,
@@ -82,13 +70,13 @@ export async function serve(
 
 /** Puts a server that knows nothing of RSerPool into a pool, until the signal fires. */
 export async function register(pool: string, service: string, until: AbortSignal): Promise<void> {
-  const element = await library.PoolElement.register({ pool, service, log, timeoutMs: patienceMs });
+  const element = await PoolElement.register({ pool, service, log, timeoutMs: patienceMs });
   until.addEventListener('abort', () => void element.deregister());
   report({ event: 'joined', pool, elementId: element.id });
 }
 
 export function connect<H extends object>(pool: string): Pool<H> {
-  const connected = libraryOf(pool).connect<H>(pool, {
+  const connected = library.connect<H>(pool, {
     log,
     // A server that sheds a session keeps its connection.
     onFailover: ({ from, reason }) => reason === 'rejected' && reportLeft(from.elementId, reason),

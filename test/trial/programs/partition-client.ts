@@ -1,6 +1,7 @@
 // The client of the partition test. It sets no option, so every timeout has its default. It judges nothing, and only reports.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PoolUser, connect } from 'rserpool';
+import { PoolUser } from 'rserpool';
+import { connect } from 'rserpool/rpc';
 import { nowMs } from '../events.ts';
 import type { Operation, Reply, Workload } from '../partitions/operations.ts';
 import type { Ledger, echo } from './partition-server.ts';

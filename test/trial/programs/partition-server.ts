@@ -1,6 +1,7 @@
 // A server of the partition test, in three priority pools: for message sessions, for objects, and for stateless calls.
-import { PoolElement, serve } from 'rserpool';
+import { PoolElement } from 'rserpool';
 import type { ServedSession } from 'rserpool';
+import { serve } from 'rserpool/rpc';
 import type { Reply } from '../partitions/operations.ts';
 
 const [server = '', priority = ''] = process.argv.slice(2);
@@ -34,7 +35,7 @@ export const echo = { add: (update: number): Reply => ({ server, updates: [updat
 const common = { policy, timeoutMs: 60_000 };
 await Promise.all([
   PoolElement.register({ ...common, pool: 'messages', serve: serveMessages }),
-  serve('ledgers', Ledger, { ...common, strict: true, methods: ['add'] }),
-  serve('echoes', echo, { ...common, strict: true, methods: ['add'] }),
+  serve('ledgers', Ledger, { ...common, methods: ['add'] }),
+  serve('echoes', echo, { ...common, methods: ['add'] }),
 ]);
 console.log(JSON.stringify({ event: 'ready' }));

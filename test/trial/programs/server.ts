@@ -7,9 +7,15 @@ import { Folder, files } from '../traffic/file-service.ts';
 import { ports, webServer } from '../traffic/web-service.ts';
 import { register, serve, workReporter } from './observed.ts';
 
-const leaving = await serve('files', files, { context: { onWork: workReporter('files') } });
+const leaving = await serve('files', files, {
+  methods: ['read', 'checksum', 'echo', 'download', 'replay', 'upload'],
+  context: { onWork: workReporter('files') },
+});
 await Promise.all([
-  serve('folders', Folder, { context: { onWork: workReporter('folders') } }),
+  serve('folders', Folder, {
+    methods: ['setCover', 'append', 'put', 'take', 'state'],
+    context: { onWork: workReporter('folders') },
+  }),
   leaving && serveWeb(leaving),
 ]);
 

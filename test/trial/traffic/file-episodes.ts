@@ -1,6 +1,6 @@
 // Traffic for the file service: from one byte to the size limit, and from 1 to 200 at once.
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { CallError, Methods, Sessions } from 'rserpool';
+import type { CallError, Methods, Sessions } from 'rserpool/rpc';
 import type { Draw } from '../draw.ts';
 import type { Episode, Exam } from './examiner.ts';
 import { Folder, bytesOf, files, partsOf } from './file-service.ts';

@@ -1,6 +1,6 @@
 // The file service. A file's bytes follow from its name, so that servers share no disk, and a client can work out every answer.
 import { createCipheriv, createHash } from 'node:crypto';
-import type { Call } from 'rserpool';
+import type { Call } from 'rserpool/rpc';
 
 export type FileCall = Pick<Call<{ readonly onWork: () => void }>, 'context' | 'received'>;
 

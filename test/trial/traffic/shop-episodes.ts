@@ -1,5 +1,5 @@
 // Traffic for examples/shop. Like its front end, a visitor continues from a token for each request.
-import type { Sessions } from 'rserpool';
+import type { Sessions } from 'rserpool/rpc';
 import type { Cart } from '../../../examples/shop/carts.ts';
 import type { Report } from '../events.ts';
 import type { Change, Episode, Exam } from './examiner.ts';

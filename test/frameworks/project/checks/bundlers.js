@@ -35,22 +35,19 @@ const { compilation } = await promisify(webpack)({
 });
 assert.deepEqual([...warnings, ...compilation.errors, ...compilation.warnings], []);
 
-for (const entryPoint of ['rserpool/rpc', 'rserpool']) {
-  for (const file of ['esbuild.mjs', 'esbuild.cjs', 'vite/bundled.js', 'webpack.cjs'])
-    await checkBundle(file, entryPoint);
-  await checkShutdownOfTwoCopies(entryPoint);
-}
+for (const file of ['esbuild.mjs', 'esbuild.cjs', 'vite/bundled.js', 'webpack.cjs']) await checkBundle(file);
+await checkShutdownOfTwoCopies();
 process.exit(0);
 
-async function checkBundle(file, entryPoint) {
+async function checkBundle(file) {
   const loaded = await import(`../out/${file}`);
   const copy = loaded.default ?? loaded;
   assert.notEqual(copy.RSerPoolError, RSerPoolError);
   await assert.rejects(
-    copy.serveOrders[entryPoint]({ close() {} }, ['close']),
+    copy.serveOrders({ close() {} }, ['close']),
     (error) => error instanceof RSerPoolError && error.code === 'invalid-argument',
   );
-  const server = await copy.serveOrders[entryPoint]();
+  const server = await copy.serveOrders();
   const orders = connect('orders', clientOptions());
   const first = orders.session();
   await first.add({ apples: 2 });
@@ -59,8 +56,8 @@ async function checkBundle(file, entryPoint) {
   await server.drain();
 }
 
-async function checkShutdownOfTwoCopies(entryPoint) {
-  const { child, ended, printed } = start('lib/two-copies.js', entryPoint);
+async function checkShutdownOfTwoCopies() {
+  const { child, ended, printed } = start('lib/two-copies.js');
   await printed(/ready/);
   const answer = connect('orders', clientOptions()).work();
   await printed(/busy/);

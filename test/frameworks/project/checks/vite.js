@@ -27,14 +27,12 @@ const oldest = await runner.import('/lib/reloaded.js');
 await checkReloads(load, reload);
 assert.equal((await oldest.report()).version, 1); // a client that rests still works
 
-for (const file of ['/lib/after-timer.js', '/lib/deprecated-server.js']) {
-  const { server: before } = await runner.import(file);
-  const exitListeners = process.listenerCount('exit');
-  reload();
-  await runner.import(file);
-  assert.equal(before.signal.aborted, true);
-  assert.equal(process.listenerCount('exit'), exitListeners);
-}
+const { server: before } = await runner.import('/lib/after-timer.js');
+const exitListeners = process.listenerCount('exit');
+reload();
+await runner.import('/lib/after-timer.js');
+assert.equal(before.signal.aborted, true);
+assert.equal(process.listenerCount('exit'), exitListeners);
 
 const warnings = [];
 process.on('warning', ({ message }) => warnings.push(message));

@@ -1,10 +1,8 @@
 // Two copies of the library, one of them minified. After SIGTERM its call goes on until the other copy has finished.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { serve } from 'rserpool/rpc';
 import { serveOrders } from '../out/esbuild.mjs';
 import { serverOptions } from './network.js';
-
-const [entryPoint] = process.argv.slice(2);
-const { serve } = await import(entryPoint);
 
 setInterval(() => undefined, 1_000); // only the signal can end the process
 await serve('idle', { ping() {} }, serverOptions(['ping']));
@@ -15,5 +13,5 @@ const orders = {
     return 'done';
   },
 };
-await serveOrders[entryPoint](orders, ['work']);
+await serveOrders(orders, ['work']);
 console.log('ready');
