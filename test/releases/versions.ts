@@ -17,4 +17,5 @@ export const versions: Readonly<Record<Release, Version>> = {
   a936db05: { version: '0.5.0', heading: 'From 0.5.0' },
   '8e584990': { version: '0.6.0', heading: 'From 0.6.0' },
   c7229710: { version: '0.7.0', heading: 'From 0.7.0' },
+  '61c7fb14': { version: '0.8.0', heading: 'From 0.8.0' },
 };
