@@ -1,27 +1,26 @@
 // The folders `files` hold what each release wrote or read. They are never rewritten.
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { SealedCookies } from '@rserpool/core';
 import { lacks, missingLinux } from '@rserpool/testkit/needs';
-import { extractRelease, releases } from '@rserpool/testkit/releases';
+import type { Release } from '@rserpool/testkit/releases';
 import { poolHandle, textBytes } from '@rserpool/wire';
-import { parseConversation } from '@rserpool/world';
+import { parseConversation, runConversation } from '@rserpool/world';
 import { nodeCookieCrypto } from 'rserpool';
 import { afterEach, describe, expect, test } from 'vitest';
 import { CliProcess, startRegistrar } from '@rserpool/testkit/cli-process';
 import { RunStore } from '../../packages/simulator/src/campaign/run-store.ts';
-import { cleanUp, current, project, temporaryFolder, unpack } from './project.ts';
+import { cleanUp, current, project, readFixture, unpack } from './project.ts';
 
 afterEach(cleanUp);
 
 const keys = new Map([[7, new Uint8Array(32).fill(7)]]);
 const seal = new SealedCookies({ crypto: nodeCookieCrypto, keys, sealingKeyId: 7, wallClockMs: Date.now });
 const open = (base64 = '') => seal.open(new Uint8Array(Buffer.from(base64, 'base64')), poolHandle('Pool'));
-const cookiesIn = (file: string) =>
-  JSON.parse(readFileSync(new URL(file, import.meta.url), 'utf8')) as Record<string, string>;
+const textsIn = (release: Release, file: string) => readFixture(release, file) as Record<string, string>;
 
-describe.each(['98d3a0a', '6cb51ea1'])('cookies of %s open', (release) => {
-  test.each(Object.entries(cookiesIn(`${release}/files/cookies.json`)))('%s', (form, base64) => {
+describe.each(['98d3a0a', '6cb51ea1'] as const)('cookies of %s open', (release) => {
+  test.each(Object.entries(textsIn(release, 'cookies.json')))('%s', (form, base64) => {
     const isJoined = form.startsWith('joined');
     expect(open(base64)).toMatchObject({
       ok: true,
@@ -38,37 +37,43 @@ test.each([
   ['new private part', 4, 'other', 'title', 'start'],
   ['new immutable part', 4, 'account', 'sequel', 'end'],
 ])('cookies in parts of 1cb8fd47 open: %s', (form, sequence, secret, signed, free) => {
-  expect(open(cookiesIn('1cb8fd47/files/cookies-in-parts.json')[form])).toMatchObject({
+  expect(open(textsIn('1cb8fd47', 'cookies-in-parts.json')[form])).toMatchObject({
     ok: true,
     parts: { private: textBytes(secret), immutable: textBytes(signed), public: textBytes(free) },
     origin: { sessionId: 2n ** 63n + 5n, sequence, issuedAtMs: 1.79e12 },
   });
 });
 
-test('a store of runs of 1cb8fd47 gives all its results, and keeps them when runs are added', async () => {
-  const folder = project(current, '1cb8fd47/files');
-  const path = join(folder, 'runs.jsonl');
-  const text = readFileSync(path, 'utf8');
-  const study = 'sim run --vary policy=random --set measuredMs=10000 --repetitions 1 --workers 1 --output';
-  const { code, stderr } = await new CliProcess([...study.split(' '), folder]).end();
-  expect(code, stderr).toBe(0);
-  const lines = readFileSync(path, 'utf8').split(/(?<=\n)/);
-  expect([lines.length, lines.slice(0, 2).join('')]).toEqual([3, text]);
-  const store = new RunStore(path);
-  for (const { key, results } of lines.map((line) => JSON.parse(line) as { key: string; results: object }))
-    expect(store.get(key)).toEqual(results);
+test.each(['1cb8fd47', '61c7fb14'])(
+  'a store of runs of %s keeps its results when runs are added',
+  async (release) => {
+    const folder = project(current, `${release}/files`);
+    const path = join(folder, 'runs.jsonl');
+    const text = readFileSync(path, 'utf8');
+    const study = 'sim run --vary policy=random --set measuredMs=10000 --repetitions 1 --workers 1 --output';
+    const { code, stderr } = await new CliProcess([...study.split(' '), folder]).end();
+    expect(code, stderr).toBe(0);
+    const lines = readFileSync(path, 'utf8').split(/(?<=\n)/);
+    expect([lines.length, lines.slice(0, 2).join('')]).toEqual([3, text]);
+    const store = new RunStore(path);
+    for (const { key, results } of lines.map((line) => JSON.parse(line) as { key: string; results: object }))
+      expect(store.get(key)).toEqual(results);
+  },
+);
+
+// Each of these has the scenario files that were new or different in that release.
+test.each([
+  ['98d3a0a', 62],
+  ['6cb51ea1', 19],
+  ['61c7fb14', 3],
+] as const)('the scenario files of %s are understood', (release, count) => {
+  const files = Object.entries(textsIn(release, 'scenarios.json'));
+  expect(files).toHaveLength(count);
+  for (const [name, text] of files) expect(parseConversation(text, name).steps, name).not.toEqual([]);
 });
 
-test.each(releases)('the scenario files of %s are understood', async (release) => {
-  const [root, path] = [
-    temporaryFolder(),
-    `packages/${release === '98d3a0a' ? 'testkit' : 'world'}/conversations`,
-  ];
-  await extractRelease(release, root, path);
-  const files = readdirSync(join(root, path)).filter((file) => file.endsWith('.world'));
-  expect(files.length).toBeGreaterThan(60);
-  for (const file of files)
-    expect(() => parseConversation(readFileSync(join(root, path, file), 'utf8'), file)).not.toThrow();
+test.each(Object.entries(textsIn('61c7fb14', 'scenarios.json')))('%s of 61c7fb14 holds', (name, text) => {
+  expect(runConversation(parseConversation(text, name)).failures).toEqual([]);
 });
 
 const onLinux = describe.skipIf(lacks(missingLinux('env --chdir')));
@@ -125,27 +130,30 @@ onLinux('the command', () => {
 });
 
 onLinux('run', () => {
-  test('continues a job log of 2e7a7749 with the job that had failed, and the one whose input has changed', async () => {
-    const folder = project(current, '2e7a7749/files');
-    const read = (file: string): string => readFileSync(join(folder, file), 'utf8');
-    const log = read('sweep.joblog');
-    writeFileSync(join(folder, 'c.txt'), 'changed\n');
-    const { asap } = await startRegistrar();
-    const within = ['env', '--chdir', folder, `RSERPOOL_REGISTRAR=${asap}`];
-    await new CliProcess(['serve', 'scripting', '--json'], { within }).event('ready');
-    const run = 'run -j 1 --joblog sweep.joblog --results sweep.csv --transfer-file {}'.split(' ');
-    const job = ['cat {}; test {} != b.txt || test -n "$MENDED"', ':::', 'a.txt', 'b.txt', 'c.txt'];
-    const { code, stderr } = await new CliProcess([...run, ...job], { within }).end();
-    expect(code, stderr).toBe(1); // the second job fails again
-    expect(read('sweep.joblog').replace(log, '').match(/^\d+/gm)).toEqual(['2', '3']);
-    expect(read('sweep.csv').match(/(?<=\.txt,").*/g)).toEqual([
-      'a.txt',
-      'b.txt',
-      'c.txt',
-      'b.txt',
-      'changed',
-    ]);
-  });
+  test.each(['2e7a7749', '61c7fb14'])(
+    'continues a job log of %s with the failed job and the changed input',
+    async (release) => {
+      const folder = project(current, `${release}/files`);
+      const read = (file: string): string => readFileSync(join(folder, file), 'utf8');
+      const log = read('sweep.joblog');
+      writeFileSync(join(folder, 'c.txt'), 'changed\n');
+      const { asap } = await startRegistrar();
+      const within = ['env', '--chdir', folder, `RSERPOOL_REGISTRAR=${asap}`];
+      await new CliProcess(['serve', 'scripting', '--json'], { within }).event('ready');
+      const run = 'run -j 1 --joblog sweep.joblog --results sweep.csv --transfer-file {}'.split(' ');
+      const job = ['cat {}; test {} != b.txt || test -n "$MENDED"', ':::', 'a.txt', 'b.txt', 'c.txt'];
+      const { code, stderr } = await new CliProcess([...run, ...job], { within }).end();
+      expect(code, stderr).toBe(1); // the second job fails again
+      expect(read('sweep.joblog').replace(log, '').match(/^\d+/gm)).toEqual(['2', '3']);
+      expect(read('sweep.csv').match(/(?<=\.txt,").*/g)).toEqual([
+        'a.txt',
+        'b.txt',
+        'c.txt',
+        'b.txt',
+        'changed',
+      ]);
+    },
+  );
 });
 
 onLinux('run, with a log that has no record of inputs,', () => {

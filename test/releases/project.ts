@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { endAll } from '@rserpool/testkit/cli-process';
+import type { Release } from '@rserpool/testkit/releases';
 import { linkPackages } from '../packed-library.ts';
 
 const root = join(import.meta.dirname, '../..');
@@ -41,6 +42,11 @@ export async function runNode(cwd: string, ...args: readonly string[]): Promise<
 export async function cleanUp(): Promise<void> {
   await endAll();
   for (const folder of projects.splice(0)) rmSync(folder, { recursive: true });
+}
+
+/** Parses a JSON file of a release's folder `files`. */
+export function readFixture(release: Release, file: string): unknown {
+  return JSON.parse(readFileSync(join(import.meta.dirname, release, 'files', file), 'utf8'));
 }
 
 /**

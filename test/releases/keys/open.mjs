@@ -1,8 +1,8 @@
-// node open.mjs COMMAND VERSION STORED: prints states and idempotency keys, for fixed inputs and the output of save.mjs.
+// node open.mjs STORED: prints states and idempotency keys, for fixed inputs and the tokens and browser storage entries of a record.
 import { Readable } from 'node:stream';
-import { all, bank, carts, gateway, pageWith } from './shop.mjs';
+import { bank, carts, gateway, pageWith } from './shop.mjs';
 
-const { tokens, entries } = JSON.parse(process.argv[4]);
+const { tokens, entries } = JSON.parse(process.argv[2]);
 const key = 'order-1';
 const unsorted = { orderId: 7, cents: 2, lines: [{ sku: 'tea', count: 1 }] };
 const inputs = {
@@ -23,21 +23,11 @@ const inputs = {
   shared: { to: unsorted, from: unsorted },
   upload: { name: 'a', data: Readable.from(['part']) },
 };
-const innerCalls = {
-  parent: (target, options) => target.checkOut(unsorted, options),
-  'repeating stream': (target, options) => all(target.repeating(unsorted, options)),
-  'skipping stream': (target, options) => all(target.skipping(unsorted, options)),
-};
 const requests = {
-  ...innerCalls,
   twice: async (cart, options) => [await cart.pay(unsorted, options), await cart.pay(unsorted, options)],
   'after a read': async (cart, options) => [await cart.view(), await cart.pay(1, options)],
   'after a change': (cart, options) => cart.add('jam').then(() => cart.pay(1, options)),
-  ...(process.argv[3] !== '0.2.0' && {
-    checkpoints: (cart, options) => cart.steps({}, options),
-    'stream with checkpoints': (cart, options) => all(cart.instalments(undefined, options)),
-    'after a save': async (cart, options) => carts.session({ from: await cart.save() }).pay(1, options),
-  }),
+  'after a save': async (cart, options) => carts.session({ from: await cart.save() }).pay(1, options),
 };
 async function post(path, headers) {
   const response = await fetch(`${gateway}/pools/${path}`, {
@@ -48,29 +38,28 @@ async function post(path, headers) {
   return response.json();
 }
 
-const seen = {};
-for (const [name, input] of Object.entries(inputs)) seen[`key, ${name}`] = await bank.charge(input, { key });
-for (const [name, request] of Object.entries(innerCalls)) seen[`key, ${name}`] = await request(bank, { key });
+const calls = {};
+for (const [name, input] of Object.entries(inputs)) calls[`key, ${name}`] = await bank.charge(input, { key });
 for (const [name, request] of Object.entries(requests))
-  seen[`key, session, ${name}`] = await request(carts.session(), { key });
-seen['key, gateway'] = await post('bank/charge', { 'Idempotency-Key': key });
+  calls[`key, session, ${name}`] = await request(carts.session(), { key });
+calls['key, gateway'] = await post('bank/charge', { 'Idempotency-Key': key });
 for (const [kind, from] of Object.entries(tokens)) {
   for (const [name, request] of Object.entries(requests))
-    seen[`token ${kind}, ${name}`] = await request(carts.session({ from }));
-  seen[`token ${kind}, key`] = await carts.session({ from }).pay(unsorted, { key });
-  seen[`token ${kind}, gateway`] = await post('carts/pay', { 'RSerPool-Session': from });
-  seen[`token ${kind}, gateway, key`] = await post('carts/pay', {
+    calls[`token ${kind}, ${name}`] = await request(carts.session({ from }));
+  calls[`token ${kind}, key`] = await carts.session({ from }).pay(unsorted, { key });
+  calls[`token ${kind}, gateway`] = await post('carts/pay', { 'RSerPool-Session': from });
+  calls[`token ${kind}, gateway, key`] = await post('carts/pay', {
     'RSerPool-Session': from,
     'Idempotency-Key': key,
   });
 }
+
+const pages = {};
 for (const [kind, entry] of Object.entries(entries)) {
-  const page = await pageWith(entry);
-  seen[`page ${kind}`] = [
-    ...(await all(page.instalments())),
-    await page.view(),
-    await page.pay(unsorted),
-    await page.pay(unsorted, { key }),
-  ];
+  const page = pageWith(entry);
+  pages[kind] = {
+    state: await page.view(),
+    keys: [await page.pay(unsorted), await page.pay(unsorted, { key })],
+  };
 }
-process.stdout.write(JSON.stringify(seen), () => process.exit());
+process.stdout.write(JSON.stringify({ calls, pages }), () => process.exit());

@@ -3,24 +3,24 @@
 // node journals.mjs FILE --resume   the same, but with `resume()` for the calls in browser storage
 // The records depend on these names and inputs, so they never change.
 import { readFileSync } from 'node:fs';
-import { Registrar, silent } from 'rserpool';
-
-const usesRpc = import.meta.url.endsWith('?rpc');
-const entry = usesRpc ? 'rserpool/rpc' : 'rserpool';
-const { CallError, connect, serve } = await import(entry);
-const browser = await import(`${entry}/browser`);
-const { handler } = await import(`${entry}/handler`);
+import { CallError, connect, Registrar, serve, silent } from 'rserpool/rpc';
+import * as browser from 'rserpool/rpc/browser';
+import { handler } from 'rserpool/rpc/handler';
 
 const file = process.argv[2];
 const isSaving = file === undefined;
 /** The name and idempotency key of each step that has run. */
 const executed = [];
 
+/** The records have real times, and by default no step is repeated after 24 hours. */
+const stepOptions = { keyTtlMs: Infinity };
+
 function step(call, name, work) {
-  return call.step(name, (running) => {
+  const run = (running) => {
     executed.push(`${name} ${running.key}`);
     return work(running);
-  });
+  };
+  return call.step(name, run, stepOptions);
 }
 
 function interruptIfSaving() {
@@ -53,13 +53,14 @@ class Order {
   }
 
   async *ask(question, call) {
-    yield* call.stream('answer', async function* ({ parts, key }) {
+    async function* answer({ parts, key }) {
       executed.push(`answer after ${parts.length} parts ${key}`);
       for (let index = parts.length; index < 4; index++) {
         if (index === 2) interruptIfSaving();
         yield `${question} ${index}`;
       }
-    });
+    }
+    yield* call.stream('answer', answer, stepOptions);
     this.receipts.push(await step(call, 'bill', ({ key }) => key));
   }
 }
@@ -86,12 +87,8 @@ const options = {
   maxStateBytes: 200_000,
   owner: () => loggedInUser,
 };
-await serve(
-  'bank',
-  { charge: (_, call) => call.key },
-  { ...network, ...(usesRpc && { methods: ['charge'] }) },
-);
-await serve('orders', Order, { ...network, ...options, ...(!usesRpc && { strict: true }) });
+await serve('bank', { charge: (_, call) => call.key }, { ...network, methods: ['charge'] });
+await serve('orders', Order, { ...network, ...options });
 const bank = connect('bank', network);
 const orders = connect('orders', network);
 const route = handler(Order, { ...options, pool: 'orders' });

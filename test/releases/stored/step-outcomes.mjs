@@ -1,10 +1,11 @@
-// node step-outcomes.mjs          prints browser storage entries whose journals have start times, required steps, marks, placeholders and error classes
+// node step-outcomes.mjs          prints browser storage entries whose journals have start times, required steps and marks
 // node step-outcomes.mjs FILE     resumes those under `stored` in the file, and prints the results, the steps that ran and the servers' warnings
+// The records up to 0.8.0 also have placeholders and error classes, which `rserpool/rpc` reads but does not write.
 // The records depend on these names and inputs, so they never change.
 import { readFileSync } from 'node:fs';
-import { CallError } from 'rserpool';
-import { clearSession, connect, unfinished } from 'rserpool/browser';
-import { handler } from 'rserpool/handler';
+import { CallError } from 'rserpool/rpc';
+import { clearSession, connect, unfinished } from 'rserpool/rpc/browser';
+import { handler } from 'rserpool/rpc/handler';
 
 const file = process.argv[2];
 const isSaving = file === undefined;
@@ -119,9 +120,6 @@ function open(storage) {
 const calls = {
   'a start time within keyTtlMs': (order) => order.startTime(7_200_000),
   'a start time beyond keyTtlMs': (order) => order.startTime(60_000),
-  'an ignored placeholder': (order) => order.placeholder(false),
-  'a placeholder that is read': (order) => order.placeholder(true),
-  'an error class': (order) => order.errorClass(),
   'a required step that is replayed': (order) => order.required(false),
   'a required step that is skipped': (order) => order.required(true),
   'the mark of a retry': (order) => order.startTime().catch(() => order.startTime()),
