@@ -6,8 +6,6 @@ import ts from 'typescript';
 export interface Module {
   readonly name: string;
   readonly file: string;
-  /** Whether users can install it. */
-  readonly isPacked: boolean;
 }
 
 interface Manifest {
@@ -23,7 +21,7 @@ const packedAs = new Map([
   ['@rserpool/simulator', 'rserpool/simulator'],
 ]);
 
-/** The entries of all packages of a built work tree. */
+/** The entry points of a built work tree that users can install. */
 export function modulesOf(root: string): Module[] {
   return readdirSync(join(root, 'packages')).flatMap((folder) => {
     const manifest = join(root, 'packages', folder, 'package.json');
@@ -33,8 +31,8 @@ export function modulesOf(root: string): Module[] {
       if (types === undefined) return [];
       const [name, file] = [owner + path.slice(1), join(manifest, '..', types)];
       const packedName = packedAs.get(name);
-      const own = { name, file, isPacked: packedPackages.has(owner) && path !== './internal' };
-      return packedName === undefined ? [own] : [own, { name: packedName, file, isPacked: true }];
+      if (packedName !== undefined) return [{ name: packedName, file }];
+      return packedPackages.has(owner) && path !== './internal' ? [{ name, file }] : [];
     });
   });
 }

@@ -1,6 +1,8 @@
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as Library from 'rserpool';
+import type * as Rpc from 'rserpool/rpc';
 import type { Entry } from './report.ts';
 
 /** Only a server with a state needs a key. */
@@ -13,8 +15,10 @@ class Counter {
 
 /** The environment variables that the library of a built work tree reads while a small pool starts. */
 export async function environmentSurface(root: string): Promise<Entry[]> {
-  const file = pathToFileURL(join(root, 'packages/rserpool/dist/index.js'));
-  const { PoolElement, PoolUser, Registrar, serve } = (await import(file.href)) as typeof Library;
+  const resolver = createRequire(join(root, 'packages/rserpool/package.json'));
+  const load = (entry: string): Promise<unknown> => import(pathToFileURL(resolver.resolve(entry)).href);
+  const { PoolElement, PoolUser, Registrar } = (await load('rserpool')) as typeof Library;
+  const { serve } = (await load('rserpool/rpc')) as typeof Rpc;
   const entries: Entry[] = [];
   const ours: Record<string, string> = {};
   const { env } = process;
@@ -32,7 +36,8 @@ export async function environmentSurface(root: string): Promise<Entry[]> {
     ours['RSERPOOL_REGISTRAR'] = registrar.asapAddress;
     await new PoolUser({}).close();
     await element.deregister();
-    const server = await serve('Calls', Counter, { signals: false });
+    ours['RSERPOOL_KEY'] = '5e'.repeat(32);
+    const server = await serve('Calls', Counter, { methods: ['add'], signals: false });
     await server.deregister();
     await registrar.stop();
     return entries;

@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+
 /** Something that a program may rely on, such as `['rserpool ping', '--count']`. A name has no spaces. */
 export type Entry = readonly [owner: string, name: string];
 
@@ -32,4 +34,15 @@ export function reportText(entries: readonly Entry[]): string {
 export function without(entries: readonly Entry[], others: readonly Entry[]): Entry[] {
   const known = new Set(others.map((entry) => entry.join(': ')));
   return entries.filter((entry) => !known.has(entry.join(': ')));
+}
+
+/** Leaves out the members of those exports that `others` names. */
+export function withoutMembersOf(entries: readonly Entry[], others: readonly Entry[]): Entry[] {
+  // The members of `rserpool types: Session` have the owner `rserpool type Session`.
+  const owners = new Set(others.map(([owner, name]) => `${owner.replace(/s$/, '')} ${name}`));
+  return entries.filter(([owner]) => !owners.has(owner));
+}
+
+export function readReport(file: 'promised.txt' | 'withdrawn.txt'): Entry[] {
+  return parseReport(readFileSync(new URL(file, import.meta.url), 'utf8'));
 }

@@ -1,11 +1,20 @@
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import { brokenTypes } from './broken-types.ts';
 import { modulesOf } from './declarations.ts';
-import { parseReport, reportText, without } from './report.ts';
+import { parseReport, reportText, without, withoutMembersOf } from './report.ts';
 import type { Entry } from './report.ts';
 import { typeSurface } from './types.ts';
 
@@ -26,6 +35,19 @@ function treeWith(edits: Readonly<Record<string, (text: string) => string>>): st
   for (const [file, edit] of Object.entries(edits))
     writeFileSync(join(to, 'dist', file), edit(readFileSync(join(to, 'dist', file), 'utf8')));
   return root;
+}
+
+/** Like `treeWith`, with these replacements in all declarations. */
+function treeWithReplacements(...replacements: readonly (readonly [string, string])[]): string {
+  const files = readdirSync(join(repository, 'packages/rserpool/dist'), {
+    recursive: true,
+    encoding: 'utf8',
+  });
+  const edit = (text: string): string =>
+    replacements.reduce((edited, [from, to]) => edited.replaceAll(from, to), text);
+  return treeWith(
+    Object.fromEntries(files.filter((file) => file.endsWith('.d.ts')).map((file) => [file, edit])),
+  );
 }
 
 function surfaceOf(declarations: string): Entry[] {
@@ -50,6 +72,9 @@ test('the report misses what breaks a program, and nothing when the same changes
     'rserpool values: Pool serve',
   ]);
   expect(without(narrow, wide)).toEqual([]);
+
+  const gone = without(wide, narrow);
+  expect(reportText(withoutMembersOf(gone, gone))).not.toMatch(/^rserpool value /m);
 });
 
 /** Declarations of an export `it`: in a release, today, and what the comparison says. */
@@ -151,32 +176,39 @@ test('a narrower argument or a poorer result is a break, and a compatible change
   expect(brokenTypes(release, today).sort()).toEqual(expected.sort());
 });
 
+test('a withdrawn member is no break, and hides no other', () => {
+  const treeOf = (members: string): string =>
+    treeWith({ 'index.d.ts': (text) => `${text}\nexport function it(a: { ${members} }): void` });
+  expect(brokenTypes(treeOf('b?: 1; c?: 1'), treeOf('d?: 1'), new Set(['b']))).toEqual([
+    'rserpool it(a).c: is gone',
+  ]);
+});
+
 test('a changed option of serve, and a narrower input of remote methods, are breaks', () => {
-  const today = treeWith({
-    'calls/server/serve-options.d.ts': (text) =>
-      text.replace('drainTimeoutMs?: number', 'drainTimeoutMs?: string'),
-    'calls/call-types.d.ts': (text) => text.replace('(input: A[0],', '(input: A[0] & { id: string },'),
-  });
+  const today = treeWithReplacements(
+    ['drainTimeoutMs?: number', 'drainTimeoutMs?: string'],
+    ['(input: A[0],', '(input: A[0] & { id: string },'],
+  );
   expect(brokenTypes(repository, today)).toEqual(
     expect.arrayContaining([
-      'rserpool serve(options).drainTimeoutMs: number | undefined became string | undefined',
+      expect.stringMatching(/^rserpool\/rpc serve\(options\)/),
       expect.stringMatching(/^samples connect\.withClass.*\.add\(input\)\.id: became required/),
     ]),
   );
 });
 
 test('a changed type in any entry point of rserpool/rpc is a break', () => {
-  const today = treeWith({
-    'rpc/serve.d.ts': (text) => text.replace('exitAfterDrain?: boolean', 'exitAfterDrain?: string'),
-    'rpc/service-options.d.ts': (text) => text.replace('readAhead?: readonly string[]', 'readAhead?: number'),
-    'rpc/browser-types.d.ts': (text) => text.replace('name?: string', 'name?: number'),
-  });
+  const today = treeWithReplacements(
+    ['exitAfterDrain?: boolean', 'exitAfterDrain?: string'],
+    ['readAhead?: readonly string[]', 'readAhead?: number'],
+    [' name?: string', ' name?: number'],
+  );
   expect(brokenTypes(repository, today)).toEqual(
     expect.arrayContaining([
       expect.stringMatching(/^rserpool\/rpc serve\(options\)/),
       expect.stringMatching(/^rserpool\/rpc\/handler handler\(options\)/),
       expect.stringMatching(/^rserpool\/rpc\/testing testPool\(options\)/),
-      expect.stringMatching(/^samples rpcPage\.withClass.*\.session\(options\)/),
+      expect.stringMatching(/^samples page\.withClass.*\.session\(options\)/),
     ]),
   );
 });

@@ -16,13 +16,16 @@ const choiceKinds = [(type: ts.Type) => type.isLiteral(), isOurObject];
  */
 export class TypeComparison {
   readonly #checker: ts.TypeChecker;
+  readonly #withdrawnMembers: ReadonlySet<string>;
   readonly #known = {
     input: new Map<ts.Type, Map<ts.Type, Break>>(),
     output: new Map<ts.Type, Map<ts.Type, Break>>(),
   };
 
-  constructor(checker: ts.TypeChecker) {
+  /** @param withdrawnMembers the names of members that may be gone from any type */
+  constructor(checker: ts.TypeChecker, withdrawnMembers: ReadonlySet<string>) {
     this.#checker = checker;
+    this.#withdrawnMembers = withdrawnMembers;
   }
 
   compare(old: ts.Type, now: ts.Type, direction: Direction): Break {
@@ -79,6 +82,7 @@ export class TypeComparison {
 
   #objects(old: ts.Type, now: ts.Type, direction: Direction): Break {
     const [olds, nows] = [this.#membersOf(old), this.#membersOf(now)];
+    for (const name of this.#withdrawnMembers) if (!nows.has(name)) olds.delete(name);
     const [from, to] = direction === 'input' ? [olds, nows] : [nows, olds];
     const typeOf = (member?: ts.Symbol): ts.Type | undefined =>
       member && this.#checker.getTypeOfSymbol(member);
@@ -88,9 +92,7 @@ export class TypeComparison {
         within(`.${name}`, this.#kept(typeOf(member), typeOf(nows.get(name)) ?? indexed, direction)),
       ) ??
       first([...to], ([name, member]) =>
-        isRequired(member) &&
-        !isRequired(from.get(name)) &&
-        !(direction === 'output' && isAlwaysGiven(from.get(name)))
+        isRequired(member) && !isRequired(from.get(name))
           ? `.${name}: became ${direction === 'input' ? 'required' : 'optional'}`
           : undefined,
       ) ??
@@ -171,11 +173,6 @@ function within(step: string, found: Break): Break {
 
 function isRequired(member: ts.Symbol | undefined): boolean {
   return member !== undefined && (member.flags & ts.SymbolFlags.Optional) === 0;
-}
-
-/** These members are optional only for a Call that a test makes by hand. */
-function isAlwaysGiven(member: ts.Symbol | undefined): boolean {
-  return member?.declarations?.[0]?.getSourceFile().fileName.endsWith('/hand-made-types.d.ts') === true;
 }
 
 /** Such as an array, a promise or an event emitter. */

@@ -3,11 +3,11 @@ import { compile, isForeign, isOffered, moduleSymbol } from './declarations.ts';
 import type { Module } from './declarations.ts';
 import type { Entry } from './report.ts';
 
-/** What declarations export, as the compiler sees them. Of packed modules, members and the numbers of arguments count too. */
+/** What declarations export, as the compiler sees them. Members and the numbers of arguments count too. */
 export function typeSurface(modules: readonly Module[]): Entry[] {
   const program = compile(modules.map(({ file }) => file));
   const checker = program.getTypeChecker();
-  return modules.flatMap(({ name, file, isPacked }) => {
+  return modules.flatMap(({ name, file }) => {
     const module = moduleSymbol(program, file);
     const values = checker.getTypeOfSymbol(module);
     return checker.getExportsOfModule(module).flatMap((exported): Entry[] => {
@@ -17,10 +17,7 @@ export function typeSurface(modules: readonly Module[]): Entry[] {
       if (symbol.flags & ts.SymbolFlags.Type) meanings.set('type', checker.getDeclaredTypeOfSymbol(symbol));
       return [...meanings].flatMap(([kind, type]) => [
         [`${name} ${kind}s`, exported.name],
-        ...(isPacked ? uses(checker, type) : []).map((use): Entry => [
-          `${name} ${kind} ${exported.name}`,
-          use,
-        ]),
+        ...uses(checker, type).map((use): Entry => [`${name} ${kind} ${exported.name}`, use]),
       ]);
     });
   });
