@@ -63,7 +63,7 @@ jobs:
           apt-get -qq install --no-install-recommends ca-certificates git perl procps xz-utils zstd
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # earlier releases are built from their commits
+          fetch-depth: 0 # releases are built from their commits
           persist-credentials: false
       - name: Trust the checkout, which belongs to the runner's user
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"

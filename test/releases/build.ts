@@ -1,5 +1,5 @@
-// Builds the releases ahead of the tests, which would otherwise wait for each build in turn. With `--recent`, only those of the gate.
-import { builtRelease, recentReleases, releases } from '@rserpool/testkit/releases';
+// Builds the last release, and the releases that the arguments name. Tests cannot do that in a network namespace, or side by side.
+import { builtRelease, lastRelease, releases } from '@rserpool/testkit/releases';
 
-const wanted = process.argv.includes('--recent') ? recentReleases : releases;
-for (const release of wanted.toReversed()) console.log((await builtRelease(release)).root);
+const named = releases.filter((release) => process.argv.includes(release));
+for (const release of [lastRelease, ...named]) console.log((await builtRelease(release)).root);

@@ -4,30 +4,34 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '@rserpool/testkit';
 import { CliProcess } from '@rserpool/testkit/cli-process';
 import { lacks, missingLinux } from '@rserpool/testkit/needs';
-import { builtRelease } from '@rserpool/testkit/releases';
-import type { Release } from '@rserpool/testkit/releases';
 import { until } from '@rserpool/testkit/until';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { repeatsIn, startBank } from './bank/bank.ts';
-import { Customer, firstToken, receiptsFor, send } from './bank/customer.ts';
+import { Customer } from './bank/customer.ts';
 import type { Habit } from './bank/customer.ts';
-import { releasesWithKeys } from './keys/records.ts';
-import { cleanUp, current, project } from './project.ts';
-import { credentialsOf, environmentOf, Group, registrarPair } from './rolling.ts';
+import { cleanUp, project } from './project.ts';
+import {
+  credentialsOf,
+  environmentOf,
+  Group,
+  registrarPair,
+  released,
+  releasedRoot,
+  today,
+} from './rolling.ts';
 import type { Version } from './rolling.ts';
-import { versions } from './versions.ts';
 
 vi.setConfig({ testTimeout: 900_000 }); // only ends what hangs
 afterEach(cleanUp);
 
 const onLinux = describe.skipIf(lacks(missingLinux('signals')));
-const habits = (['key', 'token', 'session', 'call'] as const).flatMap((by) =>
-  (['pay', 'skipping', 'repeating'] as const).map((method): Habit => ({ by, method })),
-);
-const withCheckpoints: Habit[] = [
-  ...habits,
-  { by: 'token', method: 'checkpoints' },
-  { by: 'session', method: 'checkpoints' },
+const streamsWithoutSteps = ['skipping', 'repeating'] as const;
+const habits: Habit[] = [
+  ...(['key', 'token', 'session'] as const).flatMap((by) =>
+    (['pay', 'stepping', ...streamsWithoutSteps] as const).map((method) => ({ by, method })),
+  ),
+  // Steps need a session or a key.
+  ...streamsWithoutSteps.map((method): Habit => ({ by: 'call', method })),
 ];
 
 async function securedPool(old: Version) {
@@ -45,8 +49,7 @@ async function securedPool(old: Version) {
 /** Nobody retries these streams, so only a move repeats one of their charges. */
 const isOfPlainStream = (purpose: string): boolean => /^(call|session) (?!pay)/.test(purpose);
 
-async function upgradeAndRollBack(release: Release, first: string): Promise<void> {
-  const old = await builtRelease(release);
+async function upgradeAndRollBack(old: Version, first: string): Promise<void> {
   // The server that stops next gets no more receipts, so it stops with charges in flight.
   let next: { leaving: CliProcess; held: string[] } | undefined;
   const bank = await startBank((purpose, shopPid) => {
@@ -62,9 +65,7 @@ async function upgradeAndRollBack(release: Release, first: string): Promise<void
 
   const closing = new AbortController();
   onTestFinished(() => closing.abort());
-  const customers = (release === '1cb8fd47' ? habits : withCheckpoints).map(
-    (habit) => new Customer(habit, ports),
-  );
+  const customers = habits.map((habit) => new Customer(habit, ports));
   const failures: unknown[] = [];
   const shopping = customers.map((customer) =>
     customer.shop(closing.signal).catch((error: unknown) => failures.push(error)),
@@ -84,7 +85,6 @@ async function upgradeAndRollBack(release: Release, first: string): Promise<void
     });
 
   const groups = first === 'registrars' ? [registrars, servers, clients] : [clients, servers, registrars];
-  const today = { ...current, compatibility: versions[release].compatibility };
   for (const group of groups) await roll(group, today);
   for (const group of groups.toReversed()) await roll(group, old);
   await allHaveOrdered();
@@ -98,45 +98,11 @@ async function upgradeAndRollBack(release: Release, first: string): Promise<void
   ).toBeGreaterThanOrEqual(4);
 }
 
-onLinux.each(releasesWithKeys)('a rolling upgrade from %s, and its rollback', (release) => {
+onLinux.each([
+  ['0.8.0', released],
+  ["0.8.0's root export", releasedRoot],
+])('a rolling upgrade from %s, and its rollback', (_, old) => {
   test.each(['registrars', 'clients'])('%s first: no call fails, and each item is paid once', (first) =>
-    upgradeAndRollBack(release, first),
+    upgradeAndRollBack(old, first),
   );
-});
-
-onLinux('without the switch, a call that moves to a server of 0.2.0 during a charge', () => {
-  test.each([
-    ['SIGKILL', 'old'],
-    ['SIGKILL', 'new'],
-    ['SIGTERM', 'new'],
-  ] as const)('never pays twice: %s, and %s servers of payments', async (signal, payments) => {
-    const old = await builtRelease('1cb8fd47');
-    let hasMoved = false;
-    const isHeld = (purpose: string): boolean => /held at (\d)\/\1$/.test(purpose);
-    const bank = await startBank((purpose) => until(() => hasMoved || !isHeld(purpose)));
-    const { start } = await securedPool(old);
-    const [port] = await freePorts(1);
-    const leaving = start(current, 'server', bank.url, 'shop', 'carts');
-    await start(payments === 'old' ? old : current, 'server', bank.url, 'payments').event('ready');
-    await start(current, 'client', String(port)).event('ready');
-    await leaving.event('ready');
-
-    const outcomes = withCheckpoints.flatMap((habit) =>
-      [0, 1, 2].map(async (item) => {
-        const token = await firstToken(port, habit);
-        const order = { ...habit, token, order: `${habit.by} ${habit.method} held at ${item}`, count: 4 };
-        return { order, outcome: await send(port, order) };
-      }),
-    );
-    await until(() => new Set(bank.requests.filter(isHeld)).size === outcomes.length);
-    await start(old, 'server', bank.url, 'shop', 'carts').event('ready');
-    leaving.kill(signal);
-    await leaving.end();
-    hasMoved = true;
-
-    const moved = (await Promise.all(outcomes)).filter(({ outcome }) => outcome.code !== 'old-server');
-    expect(bank.paidTwice()).toEqual([]);
-    expect(moved).not.toEqual([]);
-    for (const { order, outcome } of moved) expect(outcome.receipts ?? outcome).toEqual(receiptsFor(order));
-  });
 });

@@ -1,13 +1,13 @@
-// Sessions with commits between 0.7.0 and this tree. stored/wire-additions-0.7.mjs has only single messages of that protocol.
+// Sessions with commits between the last release and this tree. stored/wire-additions-0.7.mjs has only single messages of that protocol.
 import { once } from 'node:events';
 import { until } from '@rserpool/testkit/until';
 import * as today from 'rserpool';
 import type { Log, PoolElementOptions, ServedSession, Session, SessionOptions } from 'rserpool';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { oldLibrary } from '../../packages/rserpool/test/old-library.ts';
+import { released } from './libraries.ts';
 
-const libraries = { '0.7.0': await oldLibrary('c7229710'), today };
-const versions = ['0.7.0', 'today'] as const;
+const libraries = { '0.8.0': released.pools, today };
+const versions = ['0.8.0', 'today'] as const;
 type Version = (typeof versions)[number];
 const patienceMs = 100_000;
 const psk = Buffer.alloc(32, 0x7a);
@@ -50,7 +50,7 @@ async function appendBatches(served: ServedSession): Promise<void> {
 
 const resumable = { resumable: true, serve: appendBatches };
 
-/** Sends each letter with its place in the alphabet as the position, which 0.7.0 ignores. @returns the state after them */
+/** Sends each letter with its place in the alphabet as the position. @returns the state after them */
 async function spell(session: Session, letters: string): Promise<string> {
   for (const letter of letters) await session.send(letter, { position: parseInt(letter, 36) - 9 });
   return (await session.request('?', { timeoutMs: patienceMs })).text();
@@ -144,25 +144,23 @@ describe.each(transportNames)('failover, over %s', (transport) => {
 });
 
 describe.each(transportNames)('key rotation, over %s', (transport) => {
-  test('a client of 0.7.0 keeps its state at resumable servers with batches, whose keys change', async () => {
+  test('a client of 0.8.0 keeps its state at resumable servers with batches, whose keys change', async () => {
     const { register, open, refusals } = await startPool(transport);
     let keys = keysOf(1, 2);
     const options = { ...resumable, cookies: () => keys };
     const first = await register('today', options);
-    const session = await open('0.7.0');
+    const session = await open('0.8.0');
     const departures: string[] = [];
     session.on('disconnect', ({ reason }) => departures.push(reason));
     expect(await spell(session, 'abcd')).toBe('abcd');
 
-    // The server seals idle sessions again, oldest first. This client would take such an empty commit for a protocol error.
-    const witness = await open('today');
-    await spell(witness, 'x');
-    const token = witness.save();
+    // The server seals idle sessions again, with an empty commit.
+    const token = session.save();
     keys = keysOf(2, 1);
-    await until(() => witness.save() !== token);
+    await until(() => session.save() !== token);
     expect([await spell(session, 'efgh'), departures]).toEqual(['abcdefgh', []]);
 
-    // The next server restores a cookie whose key no longer seals, and must neither confirm nor replace it unasked.
+    // The next server restores a cookie whose key no longer seals.
     keys = keysOf(3, 2);
     const second = await register('today', options);
     await Promise.all([once(session, 'failover'), first.abort()]);
@@ -175,10 +173,10 @@ describe.each(transportNames)('key rotation, over %s', (transport) => {
     expect([departures.length, departures.includes('misbehaved'), refusals]).toEqual([2, false, []]);
   });
 
-  test('an idle client of 0.7.0 misses a whole rotation, and does not go on with an empty state', async () => {
+  test('an idle client of 0.8.0 misses a whole rotation, and does not go on with an empty state', async () => {
     const { register, open, refusals } = await startPool(transport);
     const first = await register('today', resumable);
-    const session = await open('0.7.0');
+    const session = await open('0.8.0');
     await spell(session, 'ab');
     await register('today', { ...resumable, cookies: keysOf(2) });
     await first.abort();
@@ -189,10 +187,10 @@ describe.each(transportNames)('key rotation, over %s', (transport) => {
   });
 
   test.each(['crash', 'drain'])(
-    'a resumed session moves between old and resumable servers with changing keys, after each %s',
+    'a resumed session moves between servers with and without `resumable` and with changing keys, after each %s',
     async (ending) => {
       const { register, open, refusals } = await startPool(transport);
-      let server = await register('0.7.0');
+      let server = await register('0.8.0');
       const replaceServer = async (...next: Parameters<typeof register>): Promise<void> => {
         const last = server;
         server = await register(...next);
@@ -200,7 +198,7 @@ describe.each(transportNames)('key rotation, over %s', (transport) => {
       };
       const first = await open('today');
       await spell(first, 'ab');
-      const token = first.save(); // of a cookie that 0.7.0 has sealed
+      const token = first.save(); // of a cookie that 0.8.0 has sealed
       await spell(first, 'c');
       first.abort();
 
@@ -209,12 +207,12 @@ describe.each(transportNames)('key rotation, over %s', (transport) => {
       const session = await open('today', { from: token });
       expect(session.position).toBe(2);
       await until(() => session.save() !== token);
-      await replaceServer('0.7.0', { cookies: keysOf(2) });
+      await replaceServer('0.8.0', { cookies: keysOf(2) });
       expect(await spell(session, 'cdef')).toBe('abcdef');
 
       const moves = [
         ['ghij', 'today', { ...resumable, cookies: keysOf(2) }],
-        ['klmn', '0.7.0', { cookies: keysOf(2) }],
+        ['klmn', '0.8.0', { cookies: keysOf(2) }],
       ] as const;
       for (const [letters, version, options] of moves)
         await Promise.all([spell(session, letters), replaceServer(version, options)]);
@@ -230,14 +228,14 @@ describe.each(transportNames)('resumption, over %s', (transport) => {
   ])('a token with %s', (_name, letters) => {
     async function tokenOfOldPool() {
       const pool = await startPool(transport);
-      await Promise.all([pool.register('0.7.0'), pool.register('0.7.0')]);
+      await Promise.all([pool.register('0.8.0'), pool.register('0.8.0')]);
       const session = await pool.open('today');
       if (letters !== '') await spell(session, letters);
       await session.close();
       return { ...pool, from: session.save() };
     }
 
-    test('opens no session at servers of 0.7.0, and the error names the option', async () => {
+    test('opens no session at servers of 0.8.0 that are not resumable, and the error names the option', async () => {
       const { open, from } = await tokenOfOldPool();
       const cause = /\[no-element\].*'resumable: true'/;
       let outcome = '';
@@ -259,9 +257,9 @@ describe.each(transportNames)('resumption, over %s', (transport) => {
     });
   });
 
-  test('a resumed session waits for a resumable server if one of 0.7.0 has seen a later state', async () => {
+  test('a resumed session waits for a resumable server if one of 0.8.0 has seen a later state', async () => {
     const { register, open, refusals } = await startPool(transport);
-    await register('0.7.0');
+    await register('0.8.0');
     const first = await open('today');
     await spell(first, 'a');
     const from = first.save();

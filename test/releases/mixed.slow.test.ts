@@ -1,17 +1,17 @@
-// The protocol additions of 0.6.0 that only an exchange with that release can show. stored/wire-additions.mjs has the others.
-import { builtRelease } from '@rserpool/testkit/releases';
+// The protocol additions that only an exchange with the last release can show. stored/wire-additions.mjs has the others.
+import { builtRelease, lastRelease } from '@rserpool/testkit/releases';
 import { afterAll, describe, expect, test } from 'vitest';
 import { testInterruptedUpload, testPrograms } from '../../packages/pool/test/message-programs.ts';
-import { oldLibrary } from '../../packages/rserpool/test/old-library.ts';
+import { released } from './libraries.ts';
 import { cleanUp, current, project, runNode } from './project.ts';
 
-const release = await builtRelease('8e584990');
+const release = await builtRelease(lastRelease);
 
 afterAll(cleanUp);
 
 test.each([
   ['this tree', current, release],
-  ['0.6.0', release, current],
+  ['0.8.0', release, current],
 ])(
   '%s learns from the other that a pool has no state, and which limit it has reached',
   async (_, asking, answering) => {
@@ -25,12 +25,12 @@ test.each([
 );
 
 describe.each(['client', 'server'])(
-  'receipts, and cookies on several streams, with a %s of 0.6.0',
+  'receipts, and cookies on several streams, with a %s of 0.8.0',
   (side) => {
     const setting = {
       transport: { transport: 'sctp-udp' },
       runs: { numRuns: 20 },
-      [side]: () => oldLibrary('8e584990'),
+      [side]: () => Promise.resolve(released.pools),
     } as const;
     testPrograms(setting);
     testInterruptedUpload(setting);

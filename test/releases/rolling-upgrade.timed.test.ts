@@ -1,38 +1,32 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { lacks, missingLinux } from '@rserpool/testkit/needs';
-import { builtRelease, releases } from '@rserpool/testkit/releases';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { CliProcess } from '@rserpool/testkit/cli-process';
 import { cleanUp, current, project } from './project.ts';
-import { credentialsOf, Group, registrarPair, rserpool, stateKeyOnly } from './rolling.ts';
+import {
+  credentialsOf,
+  environmentOf,
+  Group,
+  registrarPair,
+  released,
+  releasedRoot,
+  rserpool,
+  stateKeyOnly,
+  today,
+} from './rolling.ts';
 import type { Version } from './rolling.ts';
-
-const first = await builtRelease('98d3a0a');
-const second = await builtRelease('6cb51ea1');
 
 const patient = { timeout: 60_000 };
 
-const origins = [
-  {
-    from: '6cb51ea1 over SCTP',
-    old: second,
-    size: 2,
-    compatibility: '0.1',
-    secure: () => Promise.resolve(stateKeyOnly),
-  },
-];
-for (const release of releases.slice(releases.indexOf('1cb8fd47'))) {
-  const old = await builtRelease(release);
-  const size = release === '1cb8fd47' ? 3 : 2;
-  origins.push({
-    from: `${release} over TLS`,
-    old,
-    size,
-    compatibility: '',
-    secure: () => credentialsOf(old),
-  });
-}
+const overSctp = {
+  from: '0.8.0 over SCTP',
+  old: released,
+  size: 2,
+  secure: () => Promise.resolve(stateKeyOnly),
+};
+const overTls = { from: '0.8.0 over TLS', old: released, size: 3, secure: () => credentialsOf(released) };
+const withRootExport = { ...overSctp, from: "0.8.0's root export", old: releasedRoot };
 
 // Each test keeps up to seven processes busy under the default timeouts, so they run one at a time.
 vi.setConfig({ testTimeout: 900_000 }); // only ends what hangs
@@ -41,21 +35,21 @@ afterEach(cleanUp);
 const onLinux = describe.skipIf(lacks(missingLinux('signals and jobs')));
 
 onLinux('a rolling upgrade of serve and connect under load, and back', () => {
-  test.for(origins)(
+  test.for([overSctp, overTls, withRootExport])(
     'from $from: every call of old and new clients counts once',
-    async ({ old, size, compatibility, secure }) => {
+    async ({ old, size, secure }) => {
       const as = await secure();
       const { registrars, asap } = await registrarPair(as('registrar').flags);
       const start = (version: Version, identity: string, ...args: readonly string[]): CliProcess =>
         new CliProcess([...args, ...asap], {
           program: join(project(version, 'counter'), `${identity}.mjs`),
-          within: ['env', `DIARY_COMPATIBILITY=${compatibility}`, ...as(identity).variables],
+          within: environmentOf(version, ...as(identity).variables),
         });
       let stage = 'before';
       const servers = new Group(size, (version) => start(version, 'server', stage));
       await registrars.rollTo(old);
       await servers.rollTo(old);
-      const clients = [old, current].map((version) => start(version, 'client'));
+      const clients = [old, today].map((version) => start(version, 'client'));
       const allHaveMoved = async (): Promise<void> => {
         for (const client of clients)
           for (const index of [0, 1, 2]) await client.line(`session ${index} at ${stage}`);
@@ -63,9 +57,9 @@ onLinux('a rolling upgrade of serve and connect under load, and back', () => {
       await allHaveMoved();
 
       stage = 'upgraded';
-      await servers.rollTo(current);
+      await servers.rollTo(today);
       await allHaveMoved();
-      await registrars.rollTo(current);
+      await registrars.rollTo(today);
       stage = 'rolled-back';
       await servers.rollTo(old);
       await allHaveMoved();
@@ -79,7 +73,7 @@ onLinux('a rolling upgrade of serve and connect under load, and back', () => {
 });
 
 onLinux('a rolling upgrade of run under load', () => {
-  test.for(origins)(
+  test.for([overSctp, overTls])(
     'from $from: old and new clients get the result of every job once',
     async ({ old, size, secure }) => {
       const as = await secure();
@@ -94,13 +88,13 @@ onLinux('a rolling upgrade of run under load', () => {
       const upgraded = join(folder, 'upgraded');
       const values = Array.from({ length: 300 }, (_, index) => String(index));
       const job = [`test -e ${upgraded} || sleep 1; echo {}`, ':::', ...values];
-      const clients = [old, current].map((version) =>
+      const clients = [old, today].map((version) =>
         rserpool(version, 'run', ...flags, ...as('client').flags, '-k', '-j', '3', ...job),
       );
       for (const client of clients) await client.line('0');
 
-      await registrars.rollTo(current);
-      await machines.rollTo(current);
+      await registrars.rollTo(today);
+      await machines.rollTo(today);
       for (const client of clients) expect(client.stdout).not.toContain(values.at(-1));
       writeFileSync(upgraded, '');
 
@@ -110,39 +104,36 @@ onLinux('a rolling upgrade of run under load', () => {
   );
 });
 
-onLinux('a rolling upgrade that skips a release', () => {
-  test.for(['SCTP', 'TLS'])(
-    'from the first release and its key files, over %s: no ping is lost',
-    async (transport) => {
-      const files = project(current, '98d3a0a/files');
-      const tls = transport === 'TLS' ? ['--tls-psk-file', join(files, 'tls-keys.txt')] : [];
-      const { registrars, flags: where } = await registrarPair(tls);
-      const flags = [...where, ...tls];
-      const cookies = ['--cookie-keys', join(files, 'cookie-keys.txt'), '--cookie-encrypt'];
-      const elements = new Group(2, (version) =>
-        rserpool(version, 'serve', 'ping-pong', '--json', ...cookies, ...flags),
-      );
-      await registrars.rollTo(first);
-      await elements.rollTo(first);
-      const users = [first, second, current].map((version) =>
-        rserpool(version, 'ping', '--json', '--interval', '20', ...flags),
-      );
-      const allGetReplies = async (): Promise<void> => {
-        for (const user of users) {
-          const replies = (): number => user.stdout.split('"messageNumber"').length;
-          await expect.poll(replies, patient).toBeGreaterThan(replies() + 5);
-        }
-      };
-      await allGetReplies();
-
-      await registrars.rollTo(current);
-      await elements.rollTo(current);
-      await allGetReplies();
-
+onLinux('a rolling upgrade of the message API', () => {
+  test.for(['SCTP', 'TLS'])('with the key files of 98d3a0a, over %s: no ping is lost', async (transport) => {
+    const files = project(current, '98d3a0a/files');
+    const tls = transport === 'TLS' ? ['--tls-psk-file', join(files, 'tls-keys.txt')] : [];
+    const { registrars, flags: where } = await registrarPair(tls);
+    const flags = [...where, ...tls];
+    const cookies = ['--cookie-keys', join(files, 'cookie-keys.txt'), '--cookie-encrypt'];
+    const elements = new Group(2, (version) =>
+      rserpool(version, 'serve', 'ping-pong', '--json', ...cookies, ...flags),
+    );
+    await registrars.rollTo(released);
+    await elements.rollTo(released);
+    const users = [released, today].map((version) =>
+      rserpool(version, 'ping', '--json', '--interval', '20', ...flags),
+    );
+    const allGetReplies = async (): Promise<void> => {
       for (const user of users) {
-        user.kill('SIGINT');
-        expect(await user.event('summary')).toMatchObject({ lost: 0, replyNumberGaps: 0 });
+        const replies = (): number => user.stdout.split('"messageNumber"').length;
+        await expect.poll(replies, patient).toBeGreaterThan(replies() + 5);
       }
-    },
-  );
+    };
+    await allGetReplies();
+
+    await registrars.rollTo(today);
+    await elements.rollTo(today);
+    await allGetReplies();
+
+    for (const user of users) {
+      user.kill('SIGINT');
+      expect(await user.event('summary')).toMatchObject({ lost: 0, replyNumberGaps: 0 });
+    }
+  });
 });

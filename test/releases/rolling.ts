@@ -2,19 +2,24 @@
 import { join } from 'node:path';
 import { freePorts } from '@rserpool/testkit';
 import { CliProcess } from '@rserpool/testkit/cli-process';
+import { builtRelease, lastRelease } from '@rserpool/testkit/releases';
 import { expect } from 'vitest';
-import { project } from './project.ts';
-import type { current } from './project.ts';
+import { current, project } from './project.ts';
 
-export type Version = typeof current & { readonly compatibility?: string | undefined };
+/** A build, and the entry point from which its programs import `serve` and `connect`. */
+export type Version = typeof current & { readonly entryPoint: string };
 
-/** @returns a command that runs another with these variables, and with the version's switch */
-export function environmentOf({ compatibility }: Version, ...variables: readonly string[]): string[] {
-  return ['env', ...(compatibility ? [`RSERPOOL_COMPATIBILITY=${compatibility}`] : []), ...variables];
+export const today: Version = { ...current, entryPoint: 'rserpool/rpc' };
+export const released: Version = { ...(await builtRelease(lastRelease)), entryPoint: 'rserpool/rpc' };
+export const releasedRoot: Version = { ...released, entryPoint: 'rserpool' };
+
+/** @returns a command that runs a program of this version with these variables */
+export function environmentOf({ entryPoint }: Version, ...variables: readonly string[]): string[] {
+  return ['env', `ENTRY_POINT=${entryPoint}`, ...variables];
 }
 
 export const rserpool = (version: Version, ...args: readonly string[]): CliProcess =>
-  new CliProcess(args, { program: version.command, within: environmentOf(version) });
+  new CliProcess(args, { program: version.command });
 
 /** Processes of one kind, of which only one at a time is missing. */
 export class Group {

@@ -1,23 +1,12 @@
-// Downloads and uploads of large chunks fail over between this tree and releases, which have another checksum and another form for them.
+// Downloads and uploads of large chunks fail over between this tree and the last release.
 import { createHash, hash } from 'node:crypto';
-import { pathToFileURL } from 'node:url';
-import { builtRelease } from '@rserpool/testkit/releases';
-import type { Release } from '@rserpool/testkit/releases';
-import * as today from 'rserpool';
-import type { Call, ServeOptions } from 'rserpool';
+import { Registrar, silent } from 'rserpool/rpc';
+import type { Call, CallError, PoolServer } from 'rserpool/rpc';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { rpcLibraries } from './libraries.ts';
+import type { RpcVersion } from './libraries.ts';
 
-type Library = typeof today;
-const load = async (release: Release) =>
-  (await import(pathToFileURL((await builtRelease(release)).library).href)) as Library;
-const libraries: Record<string, Library> = {
-  today,
-  '0.4': await load('795df2c9'),
-  '0.2': await load('1cb8fd47'),
-  '0.1': await load('6cb51ea1'),
-};
-
-const libraryOf = (name: string): Library => libraries[name] ?? expect.unreachable(name);
+const libraryOf = (name: string) => rpcLibraries[name as RpcVersion];
 
 /** More than the credit of a stream. */
 const itemsPerServer = 70;
@@ -27,16 +16,12 @@ const digestOf = (bytes: Uint8Array): string => hash('sha256', bytes);
 const digestsUpTo = (count: number) => Array.from({ length: count }, (_, index) => digestOf(chunkOf(index)));
 
 /** Runs one server at a time: each `next` kills the last one. */
-async function startPool<H extends object>(
-  client: string,
-  handlersOf: (turn: number) => H,
-  options: ServeOptions = {},
-) {
-  const common = { log: today.silent, transport: 'tcp' } as const;
-  const registrar = await today.Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', ...common });
+async function startPool<H extends object>(client: string, handlersOf: (turn: number) => H) {
+  const common = { log: silent, transport: 'tcp' } as const;
+  const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', ...common });
   const network = { registrars: [registrar.asapAddress], ...common };
   const pool = libraryOf(client).connect<H>('files', { ...network, timeoutMs: 60_000 });
-  const servers: today.PoolServer[] = [];
+  const servers: PoolServer[] = [];
   onTestFinished(async () => {
     await pool.close();
     await servers.at(-1)?.abort();
@@ -44,13 +29,15 @@ async function startPool<H extends object>(
   });
   async function next(name: string | undefined) {
     if (name === undefined) return;
-    const settings = { ...network, key: '5e'.repeat(32), ...options };
-    servers.push(await libraryOf(name).serve<object>('files', handlersOf(servers.length), settings));
+    const handlers = handlersOf(servers.length);
+    const settings = { ...network, key: '5e'.repeat(32), methods: Object.keys(handlers) };
+    servers.push(await libraryOf(name).serve<object>('files', handlers, settings));
     await servers.at(-2)?.abort();
   }
   return { pool, next };
 }
 
+/** Only a server of 0.8.0's root export has checkpoints. */
 type Style = 'restarts' | 'reads call.received' | 'has checkpoints' | 'has steps';
 
 /** Each server but the last hangs after its share, and is killed. The last one can get the end of the previous share wrong. */
@@ -76,43 +63,40 @@ async function download(
         if (faultHere === 'other byte') chunk[4_000] = 0;
         yield chunk;
         if (index % 60 !== 59) continue;
-        if (style === 'has checkpoints') await call.checkpoint();
+        if (style === 'has checkpoints')
+          await (call as unknown as { checkpoint(): Promise<void> }).checkpoint();
         if (style === 'has steps') await call.step(`after ${index}`, () => steps.push(index));
       }
       if (!isLast) await never;
     },
   });
-  const { pool, next } = await startPool(
-    client,
-    handlersOf,
-    styles === 'has steps' ? { strict: true, methods: ['read'] } : {},
-  );
+  const { pool, next } = await startPool(client, handlersOf);
   const digests: string[] = [];
   await next(servers[0]);
   try {
-    for await (const chunk of pool.read()) {
+    for await (const chunk of pool.read(undefined, { key: 'download' })) {
       digests.push(digestOf(chunk));
       chunk.fill(0); // the reader owns it
       if (digests.length % itemsPerServer === 0) await next(servers[digests.length / itemsPerServer]);
     }
   } catch (error) {
-    return { digests, code: (error as today.CallError).code };
+    return { digests, code: (error as CallError).code };
   }
   return { digests, starts, steps };
 }
 
 describe.each([
-  ['today', 'today > today > 0.4'],
-  ['today', 'today > 0.4 > today'],
-  ['today', 'today > 0.4 > 0.4'],
-  ['today', '0.4 > today > 0.4'],
+  ['today', 'today > today > 0.8.0'],
+  ['today', 'today > 0.8.0 > today'],
+  ['today', '0.8.0 > today > 0.8.0'],
+  ['today', '0.8.0 (root) > today > 0.8.0 (root)'],
   ['today', 'today > today > today'],
-  ['0.4', 'today > 0.4 > today'],
+  ['0.8.0', 'today > 0.8.0 > today'],
+  ['0.8.0 (root)', 'today > 0.8.0 (root) > today'],
 ])('a client of %s, with the servers %s', (client, route) => {
   test.each([
     ['restarts', [0, 0, 0], []],
     ['reads call.received', [0, 70, 140], []],
-    ['has checkpoints', [0, 60, 120], []],
     ['has steps', [0, 0, 0], [59, 119, 179]],
   ] as const)('gets each item once from a handler that %s', async (style, starts, steps) => {
     expect(await download(client, route, style)).toEqual({ digests: digestsUpTo(210), starts, steps });
@@ -121,7 +105,6 @@ describe.each([
   test.each([
     ['restarts', 'other byte'],
     ['restarts', 'fewer items'],
-    ['has checkpoints', 'other byte'],
     ['has steps', 'other byte'],
   ] as const)('notices a difference in a handler that %s: %s', async (style, fault) => {
     expect(await download(client, route, style, fault)).toEqual({
@@ -156,11 +139,10 @@ describe.each([
   });
 });
 
-describe.each(['today > 0.4 > today', 'today > 0.4 > 0.4'])('with the servers %s', (route) => {
+describe.each(['today > 0.8.0 > today', 'today > 0.8.0 > 0.8.0'])('with the servers %s', (route) => {
   test.each<Style[]>([
     ['restarts', 'reads call.received', 'restarts'],
     ['reads call.received', 'reads call.received', 'restarts'],
-    ['reads call.received', 'has checkpoints', 'has checkpoints'],
   ])('items are compared if the handler %s, then %s, then %s', async (...styles) => {
     expect(await download('today', route, styles)).toMatchObject({ digests: digestsUpTo(210) });
     expect(await download('today', route, styles, 'other byte')).toEqual({
@@ -170,17 +152,20 @@ describe.each(['today > 0.4 > today', 'today > 0.4 > 0.4'])('with the servers %s
   });
 });
 
-test.each(['0.2', '0.1'])('a download continues at a server of %s, and is still compared', async (old) => {
-  expect(await download('today', `today > ${old} > today`, 'restarts')).toMatchObject({
-    digests: digestsUpTo(210),
-  });
-  expect(await download('today', `today > ${old}`, 'restarts', 'other byte')).toEqual({
-    digests: digestsUpTo(70),
-    code: 'stream-diverged',
-  });
-});
+test.each<[string, string, Style]>([
+  ['today', '0.8.0 (root)', 'has checkpoints'],
+  ['today', 'today', 'reads call.received'],
+  ['0.8.0 (root)', 'today', 'reads call.received'],
+])(
+  'a client of %s gets each item once if a download with checkpoints moves to %s',
+  async (client, next, style) => {
+    expect(await download(client, `0.8.0 (root) > ${next}`, ['has checkpoints', style])).toMatchObject({
+      digests: digestsUpTo(140),
+    });
+  },
+);
 
-describe.each([1, 64, 65, 100])('after %i items, a handler at a server of 0.4', (count) => {
+describe.each([1, 64, 65, 100])('after %i items, a handler at a server of 0.8.0', (count) => {
   type Read = (input: undefined, call: Call) => AsyncGenerator<Buffer>;
   const itemOf = (index: number) => Buffer.alloc(8_192, index);
   const allIndexes = Array.from({ length: count + 2 }, (_, index) => index);
@@ -194,13 +179,10 @@ describe.each([1, 64, 65, 100])('after %i items, a handler at a server of 0.4', 
       yield* items(firstStart(call), count);
       await never;
     };
-    const { pool, next } = await startPool('today', (turn) => ({ read: turn === 0 ? first : second }), {
-      strict: true,
-      methods: ['read'],
-    });
+    const { pool, next } = await startPool('today', (turn) => ({ read: turn === 0 ? first : second }));
     const indexes = [];
     await next('today');
-    for await (const item of pool.read()) if (indexes.push(item[0]) === count) await next('0.4');
+    for await (const item of pool.read()) if (indexes.push(item[0]) === count) await next('0.8.0');
     return indexes;
   }
 

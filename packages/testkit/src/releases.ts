@@ -8,12 +8,10 @@ import { promisify } from 'node:util';
 
 const run = promisify(execFile);
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
-/** Holds what the tests keep between runs, outside the repository. */
-export const cacheFolder = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'rserpool');
-const cache = join(cacheFolder, 'releases');
+const cache = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'rserpool/releases');
 const tools = join(repository, 'node_modules');
 
-/** The released commits, oldest first. The first two call themselves 0.1.0; the others are 0.2.0 to 0.8.0. */
+/** The commits whose stored data must open, oldest first. The first two call themselves 0.1.0; the others are 0.2.0 to 0.8.0. */
 export const releases = [
   '98d3a0a',
   '6cb51ea1',
@@ -29,10 +27,6 @@ export type Release = (typeof releases)[number];
 
 /** 0.8.0: its programs must keep working, and its processes must work beside those of this tree. */
 export const lastRelease: Release = '61c7fb14';
-
-/** The gate builds only these, and runs their programs. The long checks cover the older ones. */
-export const recentReleases: readonly Release[] = releases.slice(-2);
-export const olderReleases: readonly Release[] = releases.slice(0, -2);
 
 export interface BuiltRelease {
   /** The built work tree, without its development tools. It is shared: do not write to it. */
@@ -57,10 +51,9 @@ export async function builtRelease(release: Release): Promise<BuiltRelease> {
   };
 }
 
-/** Copies files or folders of a release from git into an existing folder. It needs no build. */
-export async function extractRelease(release: Release, folder: string, ...paths: string[]): Promise<void> {
+async function extract(release: Release, folder: string): Promise<void> {
   const archive = join(folder, 'source.tar');
-  await run('git', ['archive', '--output', archive, release, ...paths], { cwd: repository });
+  await run('git', ['archive', '--output', archive, release], { cwd: repository });
   await run('tar', ['-xf', 'source.tar'], { cwd: folder });
   await rm(archive);
 }
@@ -72,7 +65,7 @@ async function build(release: Release, root: string): Promise<void> {
   const cwd = join(parent, 'tree');
   try {
     await mkdir(cwd);
-    await extractRelease(release, cwd);
+    await extract(release, cwd);
     const install = 'ci --omit=dev --prefer-offline --ignore-scripts --no-audit --no-fund';
     await run('npm', install.split(' '), { cwd });
     // The build finds this tree's compiler and bundler one folder up.

@@ -4,7 +4,7 @@ import { expect } from 'vitest';
 export interface Habit {
   /** Where the idempotency keys come from. Only an order with a key or a token can be retried. */
   readonly by: 'key' | 'token' | 'session' | 'call';
-  readonly method: 'pay' | 'skipping' | 'repeating' | 'checkpoints';
+  readonly method: 'pay' | 'stepping' | 'skipping' | 'repeating';
 }
 
 interface Order extends Habit {
@@ -21,16 +21,16 @@ interface Outcome {
 }
 
 /** Rejects only if the front end is gone. */
-export async function send(port: number | undefined, order: Order): Promise<Outcome> {
+async function send(port: number | undefined, order: Order): Promise<Outcome> {
   const response = await fetch(`http://127.0.0.1:${port}`, { method: 'POST', body: JSON.stringify(order) });
   return (await response.json()) as Outcome;
 }
 
-export async function firstToken(port: number | undefined, { by }: Habit): Promise<string | undefined> {
-  return (await send(port, { by, method: 'pay', order: 'nothing', count: 0 })).token;
+async function firstToken(port: number | undefined, { by }: Habit): Promise<string | undefined> {
+  return (await send(port, { by, method: 'repeating', order: 'nothing', count: 0 })).token;
 }
 
-export function receiptsFor({ order, count }: Order): string[] {
+function receiptsFor({ order, count }: Order): string[] {
   return Array.from({ length: count }, (_, item) => `${order}/${item}`);
 }
 

@@ -1,5 +1,5 @@
 // node server.mjs NAME REGISTRAR...
-import { serve } from 'rserpool';
+const { serve } = await import(process.env.ENTRY_POINT);
 
 const [name, ...registrars] = process.argv.slice(2);
 
@@ -22,8 +22,7 @@ class Diary extends Counter {
   }
 }
 
-await serve('counters', Counter, { registrars });
-await serve('doublers', { double: ({ value }) => 2 * value }, { registrars });
-process.env.RSERPOOL_COMPATIBILITY = process.env.DIARY_COMPATIBILITY; // only this pool needs it
-await serve('diaries', Diary, { registrars });
+await serve('counters', Counter, { registrars, methods: ['add'] });
+await serve('doublers', { double: ({ value }) => 2 * value }, { registrars, methods: ['double'] });
+await serve('diaries', Diary, { registrars, methods: ['add'] });
 console.log('{"event":"ready"}');

@@ -1,22 +1,19 @@
-import { pathToFileURL } from 'node:url';
-import { builtRelease } from '@rserpool/testkit/releases';
-import type { Release } from '@rserpool/testkit/releases';
 import pLimit from 'p-limit';
 import * as today from 'rserpool';
 import { integerFrom, readOptions, refuse } from '../../../scripts/command-line.ts';
+import { released } from '../libraries.ts';
 import { readAlwaysWrong, writeAlwaysWrong } from './always-wrong.ts';
 import { compare } from './compare.ts';
 import type { Verdict } from './compare.ts';
 import { programs } from './programs.ts';
 import type { Program } from './programs.ts';
-import type { Library } from './run-program.ts';
 
-const help = `Ends the sessions of generated programs, and fails if a program is right on a release since 0.5.0 but not on this tree's build.
+const help = `Ends the sessions of generated programs, and fails if a program is right on the last release but not on this tree's build.
 
   --only PATTERN   the programs whose name, SERVER/CLIENT/ENDING/BACKLOG, matches this regular expression
-  --mixed          with a peer of one of those releases on one side; each program gets one of the six pairs
+  --mixed          with a peer of that release on one side; each program gets one of the two pairs
   --turn N         shifts which transport and pair each program gets (default: 0)
-  --verbose        also print the programs that are wrong on the releases too
+  --verbose        also print the programs that are wrong on the release too
   --record         write the list of those programs
 
 Without --only, --turn, --verbose and --record, the programs of that list are left out.
@@ -42,14 +39,7 @@ const chosen = programs.filter(
 );
 if (chosen.length === 0) refuse(`--only: no program matches '${options.only}'`);
 
-const load = async (release: Release): Promise<Library> =>
-  (await import(pathToFileURL((await builtRelease(release)).library).href)) as Library;
-const libraries = {
-  today,
-  '0.5.0': await load('a936db05'),
-  '0.6.0': await load('8e584990'),
-  '0.7.0': await load('c7229710'),
-};
+const libraries = { today, released: released.pools };
 const results = new Map<Program, Verdict['result']>();
 const programsThatAre = (result: Verdict['result']): Program[] =>
   chosen.filter((program) => results.get(program) === result);
@@ -83,9 +73,9 @@ await pLimit(3).map(suspects, async (program) => {
   report(program, verdicts.find(({ result }) => result === 'broken') ?? verdicts[0]);
 });
 
-const counts = (['right', 'wrong on the releases too', 'broken'] as const).map(
+const counts = (['right', 'wrong on the release too', 'broken'] as const).map(
   (result) => `${programsThatAre(result).length} ${result}`,
 );
 console.log(`${counts.join(', ')}, ${leftOut?.size ?? 0} left out as recorded`);
-if (options.record) writeAlwaysWrong(versions, programsThatAre('wrong on the releases too'));
+if (options.record) writeAlwaysWrong(versions, programsThatAre('wrong on the release too'));
 process.exit(programsThatAre('broken').length === 0 ? 0 : 1);

@@ -1,13 +1,13 @@
 // node rejections.mjs ASKING ANSWERING: prints the rejections that one work tree gets from the registrar and the server of another.
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 
-async function libraryIn(root) {
-  const load = (name) => import(pathToFileURL(join(root, 'packages/rserpool/dist', name)).href);
-  return { ...(await load('index.js')), ...(await load('rpc/index.js')) };
+function libraryIn(root) {
+  const load = createRequire(join(root, 'dist/npm/rserpool/package.json'));
+  return { ...load('rserpool'), ...load('rserpool/rpc') };
 }
 
-const [asking, answering] = await Promise.all(process.argv.slice(2).map(libraryIn));
+const [asking, answering] = process.argv.slice(2).map(libraryIn);
 const log = () => undefined;
 const registrar = await answering.Registrar.start({
   asap: '127.0.0.1:0',
