@@ -14,12 +14,8 @@ export default {
   meta: { name: 'rserpool' },
   rules: {
     'no-function-source': forbid(
-      [
-        'MemberExpression[property.name="toString"][object.object.name="Function"]',
-        'ImportDeclaration[source.value=/source-text/] > ImportSpecifier[imported.name="sourceOf"]',
-        'ImportDeclaration[source.value=/source-tokens/]',
-      ],
-      'Only compatibility/ reads the source of functions. Add an option.',
+      ['MemberExpression[property.name="toString"][object.object.name="Function"]'],
+      'Do not guess from the source text of a function. Take an explicit argument.',
     ),
     'no-child-process': forbid(
       [

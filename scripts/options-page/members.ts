@@ -16,7 +16,6 @@ export interface Member {
 const longestSpeltType = 120;
 const pathOf = (entry: string): string =>
   fileURLToPath(new URL(`../../packages/rserpool/src/${entry}.ts`, import.meta.url));
-/** Where both export a name, the page shows the first one's, since the other's is deprecated. */
 const mainEntries = ['rpc/index', 'index'];
 const program = ts.createProgram([...mainEntries, 'rpc/handler', 'rpc/browser'].map(pathOf), {
   module: ts.ModuleKind.NodeNext,
@@ -91,8 +90,7 @@ function textOf(type: ts.Type, flag = ts.TypeFormatFlags.None): string {
 function commentOf(symbol: ts.Symbol): string {
   const tags = symbol.getJsDocTags().map(({ name, text }) => {
     const [first = '', ...rest] = ts.displayPartsToString(text).split(' ');
-    if (name === 'param') return `\`${first}\`: ${rest.join(' ')}`;
-    return name === 'deprecated' ? `Deprecated. ${[first, ...rest].join(' ')}` : '';
+    return name === 'param' ? `\`${first}\`: ${rest.join(' ')}` : '';
   });
   return [ts.displayPartsToString(symbol.getDocumentationComment(checker)), ...tags]
     .join(' ')

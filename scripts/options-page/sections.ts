@@ -220,12 +220,6 @@ Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames} and \
     first: 'credential log scope transport timing tlsFiles tls access environment',
   },
   {
-    heading: '### `compatibility`',
-    introduction:
-      '`Registrar`, `PoolElement` and `PoolUser` take this option. `rserpool/rpc` rejects it, and ignores the environment variable.',
-    types: ['PoolElementOptions', 'PoolUserOptions', 'RegistrarOptions'],
-  },
-  {
     heading: '### `timing`',
     introduction:
       'These times apply to each connection. Set them with `timing: { name: ms }`, or with `--timing name=ms`. The peer is the process at the other end.',

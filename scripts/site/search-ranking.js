@@ -1,8 +1,8 @@
-// A plugin for TypeDoc, whose search prefers any matching name to the text of a page. This ranks pages above API members, and deprecated names last.
+// A plugin for TypeDoc, whose search prefers any matching name to the text of a page. This ranks pages above API members.
 import { IndexEvent, ReflectionKind } from 'typedoc';
 
 /** Factors of a result's score. A function or class still comes first for its exact name, which TypeDoc's search prefers by itself. */
-const boosts = { page: 100, functionOrClass: 25, other: 1, deprecated: 0.001 };
+const boosts = { page: 100, functionOrClass: 25, other: 1 };
 const headingWeight = 20;
 
 /** @param {import('typedoc').Application} app */
@@ -19,7 +19,6 @@ export function load(app) {
 /** @param {import('typedoc').Reflection} result */
 function boostOf(result) {
   if (result.isDocument()) return boosts.page;
-  if (result.isDeprecated()) return boosts.deprecated;
   return result.kindOf([ReflectionKind.Function, ReflectionKind.Class])
     ? boosts.functionOrClass
     : boosts.other;

@@ -17,8 +17,6 @@ const plants = [
   ['no-restricted-properties', 'packages/transport/src/tick.ts', 'process.nextTick(work);'],
   ['no-restricted-imports', 'packages/sctp/src/link/timer.ts', "import { setTimeout } from 'node:timers';"],
   ['no-function-source', 'packages/rserpool/src/text.ts', 'Function.prototype.toString.call(work);'],
-  ['no-function-source', 'packages/rserpool/src/source.ts', "import { sourceOf } from './source-text.ts';"],
-  ['no-function-source', 'packages/rserpool/src/tokens.ts', "import './source-tokens.ts';"],
   ['no-child-process', 'packages/sara/src/spawn.ts', "import { spawn } from 'node:child_process';"],
   ['no-child-process', 'packages/run/src/late-spawn.ts', "await import('child_process');"],
   ['no-child-process', 'packages/cli/src/required-spawn.ts', "require('node:child_process');"],

@@ -1,4 +1,4 @@
-// Apart from credential.ts, so that `rserpool/handler` can read a state key without loading TLS.
+// Apart from credential.ts, so that `rserpool/rpc/handler` can read a state key without loading TLS.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { looksLikePath, readTextFile, wrongFile } from './text-file.ts';

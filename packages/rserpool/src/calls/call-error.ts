@@ -7,7 +7,7 @@ import { warnOnce } from '@rserpool/pool/internal';
 const origin = Symbol.for('rserpool.CallError');
 type Origin = 'application' | 'client' | 'server';
 
-/** An error that comes from a journal has a function under this name, which says whether the original was an instance of a class. */
+/** An error whose stored journal has its classes has a function under this name, which says whether the original was an instance of a class. */
 export const matchesSubclass = Symbol.for('rserpool.matchesSubclass');
 export interface ErrorClass {
   readonly name: string;
@@ -17,9 +17,8 @@ export interface ErrorClass {
 /** Errors with the code 'failed' that a server has marked as thrown on purpose. */
 const chosenFailures = new WeakSet<CallError>();
 
-/** For the message of an unfinished call. Its caller finds the journal by the session or the key. */
-export const resumeAdvice =
-  "repeat it in its session or with its 'key' to resume it; if it had neither, a repeat runs every step again";
+/** For the message of an unfinished call. */
+export const resumeAdvice = 'repeat it to resume it';
 
 /** The call that has failed. */
 interface FailedCall {
@@ -102,7 +101,7 @@ export class CallError extends Error {
    * - `false`: the handler did not run, or it threw without steps, perhaps after a side effect.
    * - `undefined`: the outcome is unknown, and the call may have had side effects.
    *
-   * Apart from checkpoints, the session state has changed only if this is `true`.
+   * The session state has changed only if this is `true`.
    * @example
    * ```ts
    * import { CallError } from 'rserpool/rpc';
@@ -129,12 +128,6 @@ export class CallError extends Error {
       return super[Symbol.hasInstance](value) || recorded[matchesSubclass]?.(this) === true;
     }
     return origin in value;
-  }
-
-  /** Makes the error of one try report the outcome of the call's last try, which may still complete it. @internal */
-  static withDoneOf(error: CallError, last: CallError): CallError {
-    error.#done = last.#done ?? error.#done;
-    return error;
   }
 
   /** Whether an error, or one of its causes, is of a call that is not known to be undone. @internal */
@@ -191,7 +184,7 @@ export function markUnfinished(error: CallError): void {
   hide(error, 'unfinished', true);
 }
 
-/** Undefined for other errors, and for those of releases up to 0.2. */
+/** Undefined for other errors. */
 export function originOf(thrown: unknown): Origin | undefined {
   return thrown instanceof CallError ? (Reflect.get(thrown, origin) as Origin | undefined) : undefined;
 }

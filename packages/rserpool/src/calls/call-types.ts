@@ -1,9 +1,9 @@
-import type { LaterCallMembers, NamedContext } from '../compatibility/hand-made-types.ts';
+import type { NamedContext, OmittableCallMembers } from './omittable-call-members.ts';
 
 /* eslint-disable @typescript-eslint/ban-ts-comment -- a program that declares its own `identity` causes further errors */
 /**
  * The second parameter of a handler: the call's metadata, its cancellation signal and its steps. To type the properties that your
- * {@link ServerHook} adds, use `declare module 'rserpool' { interface Call { … } }`.
+ * {@link ServerHook} adds, use `declare module 'rserpool/rpc' { interface Call { … } }`.
  * @example
  * ```ts
  * import type { Call } from 'rserpool/rpc';
@@ -18,7 +18,7 @@ import type { LaterCallMembers, NamedContext } from '../compatibility/hand-made-
 /*!
  * @ts-ignore A base may be a type parameter, and what an application declares replaces an inherited member. */
 export interface Call<Context = unknown, Named extends object = NamedContext<Context>>
-  extends Named, LaterCallMembers<Context> {
+  extends Named, OmittableCallMembers<Context> {
   /* eslint-enable @typescript-eslint/ban-ts-comment */
   /** The pool's name. */
   readonly pool: string;

@@ -6,7 +6,7 @@ import type { Checks, Given } from '@rserpool/pool/internal';
 const alwaysOn = "Remove it, since 'rserpool/rpc' always behaves as if it were true.";
 
 /** Options that do not exist in 1.0, each with its upgrade step. */
-export const droppedOptions = {
+const droppedOptions = {
   strict: alwaysOn,
   unwind: alwaysOn,
   strictHooks: alwaysOn,

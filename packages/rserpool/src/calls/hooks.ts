@@ -25,46 +25,6 @@ export type ServerHook = (call: Call, next: () => Promise<unknown>) => unknown;
 /** Stands for the end of a stream between hooks, and marks the object that a hook gets for it. Hooks of other packages look for it. */
 export const streamEnd = Symbol.for('rserpool.streamEnd');
 
-/** Decides what the hooks of one server see of the end of a stream. */
-export interface HookGuard {
-  /** @returns a hook that can take {@link streamEnd} from its `next` */
-  watch(hook: ServerHook): ServerHook;
-  /** @throws Error if no item may leave */
-  check(): void;
-  /** The hooks have returned a value in place of a stream that has begun. Unless this rejects, the value ends the stream. */
-  onReplacedStream?(stream: Promise<unknown>): Promise<void>;
-  /** The hooks have returned while the handler is running. Unless this throws, the call waits for the handler, and then has their result. */
-  onEarlyResult?(): void;
-}
-
-export function refuseEnd(): never {
-  throw new TypeError(
-    "an 'around' hook cannot iterate or replace a stream, because 'next' resolves after the items have been sent. Return the result of 'next' unchanged, and change items with the option 'mapItems'.",
-  );
-}
-
-/** It passes for a stream, so that a filter fails and is not skipped. No cache can make a result of it. */
-const endOfStream = Object.freeze({
-  [streamEnd]: true,
-  [Symbol.asyncIterator]: refuseEnd,
-  toJSON: () => undefined,
-});
-
-/** Fails each stream whose hook tries to replace it. */
-export const refusingEnds: HookGuard = {
-  watch: (hook) => async (call, next) => {
-    const last = { isStream: false };
-    const result = await hook(call, () => {
-      const given = next().then((own) => ((last.isStream = own === streamEnd) ? endOfStream : own));
-      given.catch(() => undefined); // the hook may have stopped waiting
-      return given;
-    });
-    if (!last.isStream) return result === endOfStream ? next() : result;
-    return result === endOfStream || result === undefined ? streamEnd : refuseEnd();
-  },
-  check: () => undefined,
-};
-
 /** Gets each item of a stream, and returns what is sent in its place, or undefined to drop it. It may be async. If it throws, the call fails. */
 export type ItemMapper = (item: unknown, call: Call) => unknown;
 

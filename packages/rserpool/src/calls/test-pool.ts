@@ -2,10 +2,18 @@
 import { randomBytes } from 'node:crypto';
 import { Registrar } from '@rserpool/pool';
 import type { PoolElement } from '@rserpool/pool';
-import type { OrUndefined } from '@rserpool/pool/internal';
+import { flag, plainObject } from '@rserpool/pool/internal';
+import type { Checks } from '@rserpool/pool/internal';
 import { AsyncContext } from '@rserpool/transport';
-import type { Closable } from './client/client-types.ts';
+import type { Pool } from './client/client-types.ts';
+import { connect } from './client/connect.ts';
+import type { ConnectOptions } from './client/connect.ts';
+import { checkEntryOptions } from './entry-options.ts';
+import type { WithoutDroppedOptions } from './entry-options.ts';
+import { serveChecks } from './server/serve-options.ts';
 import type { ServeOptions } from './server/serve-options.ts';
+import type { Checked, CheckedOptions, ContextOf, ServedApi, StrictlyChecked } from './server/serve-types.ts';
+import { startServer } from './server/serve.ts';
 
 /** The members that `testPool` adds to its client. */
 export interface TestControls {
@@ -20,26 +28,85 @@ export interface TestControls {
   crashServers(): Promise<void>;
 }
 
-/** What the registrar, the servers and the client have in common. */
-type SharedOptions = Pick<ServeOptions, 'compatibility' | 'transport' | 'log' | 'policyModule'>;
+/** What the option `schemaTypes` adds to the client's type. The first branch is for options of the type `any`. */
+type SchemaClient<H, Options, Schemas> = 0 extends 1 & Options
+  ? unknown
+  : [Options] extends [{ readonly schemaTypes: true }]
+    ? Pool<ServedApi<H, Options, Schemas>>
+    : unknown;
 
-/** How an entry point starts the parts. The test's own options override the defaults, except for `registrars`. */
-interface TestParts<Client> {
-  serve(pool: string, defaults: object, registrars: string[]): Promise<PoolElement>;
-  connect(pool: string, defaults: object, registrars: string[]): Client;
+/** Options of {@link testPool}, which include those of `serve`. */
+export interface TestPoolOptions<H = object, Context = never> extends ServeOptions<H, Context> {
+  /**
+   * Interrupts the handler after each step, before the result is recorded, as a crash would. So every step runs twice with the same key, and
+   * the handler starts again each time. Default false.
+   */
+  readonly interruptSteps?: boolean | undefined;
+  /**
+   * Lets the client's methods accept the input types of the schemas in `inputs`, besides the parameter types of the handlers. A test can
+   * then leave out a field that has a default. It affects only types. Default false.
+   */
+  readonly schemaTypes?: boolean | undefined;
+  /** Options for the `connect` of the returned client. */
+  readonly client?: ConnectOptions | undefined;
 }
 
-const name = 'test';
+const poolName = 'test';
 
-export async function startTestPool<Client extends Closable>(
-  { compatibility, transport, log, policyModule }: OrUndefined<SharedOptions>,
-  parts: TestParts<Client>,
-): Promise<Client & TestControls> {
-  const shared = { environment: false, transport, log };
+type AnyTestPoolOptions = TestPoolOptions<object, unknown>;
+
+const testPoolChecks: Checks<AnyTestPoolOptions> = {
+  ...serveChecks,
+  interruptSteps: flag,
+  schemaTypes: flag,
+  client: plainObject,
+};
+
+/**
+ * Starts a registrar and two servers in this process, on free loopback ports, and returns a client for them. `close` or `await using`
+ * stops all of them.
+ *
+ * Each session moves to another server after every call, which exposes state that would not survive a failover.
+ *
+ * It also checks that handlers are deterministic: each call with steps is replayed from its journal before it ends, and fails if the replay
+ * differs. Run your tests a second time with `interruptSteps` to check that steps are idempotent, too.
+ * @throws RSerPoolError for the same reasons as `serve`
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict';
+ * import { testPool } from 'rserpool/rpc/testing';
+ *
+ * class Counter {
+ *   count = 0;
+ *
+ *   increment() {
+ *     return ++this.count;
+ *   }
+ * }
+ *
+ * await using counters = await testPool(Counter, { methods: ['increment'] });
+ * const counter = counters.session();
+ * await counter.increment();
+ * await counters.crashServers();
+ * assert.equal(await counter.increment(), 2);
+ * ```
+ */
+export async function testPool<H extends object, Options = unknown, Schemas = unknown, Exact = unknown>(
+  handlers: H & Checked<H, Schemas, Exact>,
+  options: CheckedOptions<TestPoolOptions<H, ContextOf<H>>, H, Options, Schemas> &
+    StrictlyChecked<Exact, Options> &
+    WithoutDroppedOptions,
+): Promise<SchemaClient<H, Options, Schemas> & Pool<H> & TestControls> {
+  const {
+    interruptSteps = false,
+    client,
+    ...given
+  } = checkEntryOptions<AnyTestPoolOptions>('testPool', options, testPoolChecks, ['methods']);
+  const { transport, log, policyModule } = given;
+  const shared = { environment: false, ...(transport && { transport }), ...(log && { log }) };
   const policies = policyModule && [policyModule];
   const registrar = await Registrar.start({
     ...shared,
-    compatibility,
     policies,
     asap: '127.0.0.1:0',
     enrp: '127.0.0.1:0',
@@ -48,7 +115,8 @@ export async function startTestPool<Client extends Closable>(
   const key = randomBytes(32).toString('hex');
   const defaults = { ...shared, key, signals: false, rebalanceIntervalMs: Infinity };
   const startupContext = AsyncContext.capture();
-  const addServer = (): Promise<PoolElement> => parts.serve(name, defaults, registrars);
+  const addServer = (): Promise<PoolElement> =>
+    startServer(poolName, handlers, { ...defaults, ...given, registrars }, { testing: { interruptSteps } });
   const servers: PoolElement[] = [];
   const abort = (count: number): Promise<unknown> =>
     Promise.all(servers.splice(0, count).map((server) => server.abort()));
@@ -56,7 +124,7 @@ export async function startTestPool<Client extends Closable>(
     for (let count = 0; count < 2; count++) servers.push(await startupContext.run(addServer));
     await abort(servers.length - 2);
   };
-  let pool: Client | undefined;
+  let pool: Pool<H> | undefined;
   const close = async (): Promise<void> => {
     await pool?.close();
     await abort(servers.length);
@@ -64,13 +132,18 @@ export async function startTestPool<Client extends Closable>(
   };
   try {
     await crashServers();
-    pool = parts.connect(name, shared, registrars);
+    pool = connect<H>(poolName, { ...shared, ...client, registrars });
   } catch (thrown) {
     await close();
     throw thrown;
   }
-  const own = { testAddress: { pool: name, registrars }, crashServers, close, [Symbol.asyncDispose]: close };
+  const own = {
+    testAddress: { pool: poolName, registrars },
+    crashServers,
+    close,
+    [Symbol.asyncDispose]: close,
+  };
   return new Proxy(pool, {
     get: (target, property): unknown => Reflect.get(Object.hasOwn(own, property) ? own : target, property),
-  }) as Client & TestControls;
+  }) as SchemaClient<H, Options, Schemas> & Pool<H> & TestControls;
 }

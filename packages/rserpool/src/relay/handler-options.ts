@@ -6,7 +6,6 @@ import type { ServeOptions } from '../calls/server/serve-options.ts';
 
 const ofServe = [
   'methods',
-  'unwind',
   'context',
   'inputs',
   'around',

@@ -5,7 +5,6 @@ import { consoleLog, guardedLog, isEmptyGuard, rejectRemovedVariable } from '@rs
 import type { Given } from '@rserpool/pool/internal';
 import { NodeHost } from '@rserpool/transport';
 import { backgroundContext } from '../calls/background-context.ts';
-import type { CallRules } from '../calls/call-rules.ts';
 import { Handlers } from '../calls/server/handlers.ts';
 import { schedulerOf } from '../calls/server/scheduler-of.ts';
 import { StateKeys, digest } from '../calls/server/state-keys.ts';
@@ -20,13 +19,12 @@ import type { KeyScope } from './web-route.ts';
 export function routeOf(
   handlers: object,
   options: Given<HandlerOptions<object, unknown>>,
-  rules: CallRules,
   keyScope: KeyScope,
 ): (request: Request) => Promise<Response> {
   const { pool: name, origins = [] } = options;
   const log = guardedLog(options.log ?? consoleLog);
   const host = backgroundContext(options).run(() => new NodeHost(log));
-  const service = new Handlers(name, handlers, options, log, rules);
+  const service = new Handlers(name, handlers, options, log);
   rejectRemovedVariable(options);
   rejectEmptyKeyVariable(options);
   const keys = new StateKeys(name, options);

@@ -1,5 +1,4 @@
 // `rserpool/rpc/handler`: serves browser clients from a route of the application, without a registrar or a gateway.
-import type { Checks } from '@rserpool/pool/internal';
 import type {
   Checked,
   CheckedOptions,
@@ -11,18 +10,15 @@ import { handlerChecks as releasedChecks } from '../relay/handler-options.ts';
 import type { HandlerOptions as ReleasedHandlerOptions, RouteHandler } from '../relay/handler-options.ts';
 import { routeOf } from '../relay/route-of.ts';
 import { checkEntryOptions } from '../calls/entry-options.ts';
-import { withoutChecks } from './options.ts';
 import type { DroppedOption, WithoutDroppedOptions } from '../calls/entry-options.ts';
-import { rpcRules } from './rules.ts';
-import { serviceChecks } from './service-options.ts';
-import type { MethodOptions } from './service-options.ts';
+import type { MethodOptions } from '../calls/server/serve-options.ts';
 
 export type { Call } from '../calls/call-types.ts';
 export type { ServerHook } from '../calls/hooks.ts';
 export type { Step } from '../calls/server/steps/step-types.ts';
 export { nodeListener } from '../relay/node-listener.ts';
-export { CallError } from './call-error.ts';
-export type { CallErrorHasNoSubclasses_UseCodeAndData } from './call-error.ts';
+export { CallError } from '../calls/public-call-error.ts';
+export type { CallErrorHasNoSubclasses_UseCodeAndData } from '../calls/public-call-error.ts';
 export { liveStream } from '../calls/server/live-stream.ts';
 export type { RouteHandler };
 
@@ -40,10 +36,7 @@ export interface HandlerOptions<H = object, Context = never>
 
 type AnyHandlerOptions = HandlerOptions<object, unknown>;
 
-const handlerChecks: Checks<AnyHandlerOptions> = {
-  ...withoutChecks(releasedChecks),
-  ...serviceChecks,
-};
+const { strict: _strict, callerHeaders: _callerHeaders, ...handlerChecks } = releasedChecks;
 
 /**
  * Creates a Fetch API route that serves a class or an object to `rserpool/rpc/browser`, without a registrar or a gateway. The last segment
@@ -74,7 +67,7 @@ const handlerChecks: Checks<AnyHandlerOptions> = {
  */
 export function handler<H extends object, Options = unknown, Schemas = unknown, Exact = unknown>(
   handlers: H & Checked<H, Schemas, Exact>,
-  options: CheckedOptions<HandlerOptions<H, ContextOf<H>>, H, Options, Schemas, Exact> &
+  options: CheckedOptions<HandlerOptions<H, ContextOf<H>>, H, Options, Schemas> &
     StrictlyChecked<Exact, Options> &
     WithoutDroppedOptions,
 ): RouteHandler<ServedApi<H, Options, Schemas>> {
@@ -82,5 +75,5 @@ export function handler<H extends object, Options = unknown, Schemas = unknown, 
     'pool',
     'methods',
   ]);
-  return routeOf(handlers, { ...checked, unwind: true, callerHeaders: [] }, rpcRules, 'session-or-owner');
+  return routeOf(handlers, { ...checked, callerHeaders: [] }, 'session-or-owner');
 }

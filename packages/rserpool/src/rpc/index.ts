@@ -1,4 +1,4 @@
-// `rserpool/rpc`: calls, sessions and steps. It is a layer of rules over the engine of the released entry points, with the same formats and keys.
+// `rserpool/rpc`: calls, sessions and steps.
 export { Registrar, silent } from '@rserpool/pool';
 export type { Log } from '@rserpool/pool';
 export type { CallAttempt } from '@rserpool/call-engine';
@@ -29,10 +29,12 @@ export type {
   StreamStep,
 } from '../calls/server/steps/step-types.ts';
 
-export { CallError } from './call-error.ts';
-export type { CallErrorHasNoSubclasses_UseCodeAndData } from './call-error.ts';
+export { CallError } from '../calls/public-call-error.ts';
+export type { CallErrorHasNoSubclasses_UseCodeAndData } from '../calls/public-call-error.ts';
 export { liveStream } from '../calls/server/live-stream.ts';
 export type { WithoutDroppedOptions } from '../calls/entry-options.ts';
-export { serve } from './serve.ts';
-export type { ServeOptions } from './serve.ts';
-export type { MethodOptions } from './service-options.ts';
+export { serve } from '../calls/server/serve.ts';
+export type { MethodOptions, ServeOptions } from '../calls/server/serve-options.ts';
+
+// The declaration files of applications name this, where they export a server.
+export type { Nameless } from '../calls/server/nameless.ts';

@@ -1,7 +1,6 @@
 import type { CallScheduler } from '@rserpool/call-engine';
 import type { PoolElement } from '@rserpool/pool';
 import type { ProtocolLayer } from '@rserpool/pool/internal';
-import type { CallRules } from '../call-rules.ts';
 import type { CallMetrics } from './call-metrics.ts';
 import type { Handlers } from './handlers.ts';
 
@@ -9,7 +8,6 @@ interface ServerParts {
   readonly service: Handlers;
   readonly scheduler: CallScheduler;
   readonly meter: CallMetrics;
-  readonly rules: CallRules;
 }
 
 interface ServerEvents extends Pick<ProtocolLayer, 'onStateKey' | 'onJoined'> {
@@ -18,15 +16,11 @@ interface ServerEvents extends Pick<ProtocolLayer, 'onStateKey' | 'onJoined'> {
 }
 
 /** Shows a pool element the calls and sessions on its connections, which policies, operators and drains need. */
-export function callLayer(
-  { service, scheduler, meter, rules }: ServerParts,
-  events: ServerEvents,
-): ProtocolLayer {
+export function callLayer({ service, scheduler, meter }: ServerParts, events: ServerEvents): ProtocolLayer {
   const hasState = service.newState !== undefined;
-  const holdsIdleSessions = hasState && rules.holdsIdleSessions;
   return {
-    // Where idle sessions are forgotten, a connection stands for at least one.
-    countSessions: (connections) => Math.max(scheduler.sessions.size, holdsIdleSessions ? 0 : connections),
+    // Idle sessions are forgotten, so a connection stands for at least one.
+    countSessions: (connections) => Math.max(scheduler.sessions.size, connections),
     // A custom policy counts what it selects servers for: the sessions of a class, or the calls of an object.
     countForPolicy: () => (hasState ? scheduler.sessions.size : scheduler.activeCalls),
     isBusy: () => service.busy.runs > 0 || service.steps.work.size > 0,

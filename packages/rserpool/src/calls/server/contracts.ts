@@ -54,7 +54,6 @@ export function schemasOf(
   const schemas = new Map<string, StandardSchema>();
   const given: [string, unknown][] = Object.entries(inputs);
   for (const [name, schema] of given) {
-    if (schema === undefined) continue;
     if (!methods.has(name))
       throw wrongArgument('inputs', `one of the methods ${[...methods.keys()].join(', ')}`, name);
     if (!isSchema(schema))

@@ -1,24 +1,15 @@
-import { canonicalForm, sortedForm } from '@rserpool/call-engine';
-import type { CheckpointEnd, EncodedValue, KeyOrder, RunningCall, ServedCall } from '@rserpool/call-engine';
+import type { RunningCall, ServedCall } from '@rserpool/call-engine';
 import { ErrorCode } from '@rserpool/pool';
-import { warnOnce } from '@rserpool/pool/internal';
 import { CallError } from '../call-error.ts';
 import type { Call } from '../call-types.ts';
 import { Cancellation } from './cancellation.ts';
 import { itemQueue } from '../client/item-reader.ts';
 import type { ItemQueue } from '../client/item-reader.ts';
 import { readOnce } from './read-once.ts';
-import { digest } from './state-keys.ts';
 import { CallSteps } from './steps/call-steps.ts';
 import type { StepSettings } from './steps/call-steps.ts';
 import type { Invocation } from './steps/invocation.ts';
-
-export interface CallSettings extends StepSettings {
-  /** It may make checkpoints, and leave out items although it has effects. */
-  readonly resumesByHand: boolean;
-  /** A loop over an upload that has ended gets no parts, instead of an error. */
-  readonly allowsUploadReuse: boolean;
-}
+import type { StepFunction, StreamFunction } from './steps/step-types.ts';
 
 /** The method behind `liveStream`. The symbol is global, since a bundle can have a second copy of the library. */
 export const declareLive = Symbol.for('rserpool.declareLive');
@@ -26,14 +17,13 @@ export const declareLive = Symbol.for('rserpool.declareLive');
 const ignore = (): void => undefined;
 
 /**
- * What every {@link Call} has. Add no public instance member; `call-members.ts` says why. The class does not say `implements Call`,
- * since applications add members to that interface.
+ * A handler's {@link Call}. Add no public instance member, since applications own all other names on it: offer a new feature as a function
+ * that takes the call. The class does not say `implements Call`, since applications add members to that interface.
  */
 export class HandlerCall implements RunningCall {
   readonly pool: string;
   context: unknown;
   readonly #served: ServedCall;
-  readonly #settings: CallSettings;
   readonly #cancellation = new Cancellation();
   readonly #steps: CallSteps;
   /** Undefined once the handler, its hooks and its steps have ended, or have become a stream. */
@@ -44,14 +34,8 @@ export class HandlerCall implements RunningCall {
   /** This run has called `liveStream`. */
   #isLive = false;
   #parts: ItemQueue | undefined;
-  /** How often this run has made each call to another service: without a place, and at the last place. */
-  #inner: Map<string, number> | undefined;
-  #innerAt: { readonly place: string; readonly counts: Map<string, number> } | undefined;
-  /** Those calls, except the ones that are known not to be done. */
-  #innerCalls = 0;
 
-  constructor(served: ServedCall, pool: string, context: unknown, settings: CallSettings) {
-    this.#settings = settings;
+  constructor(served: ServedCall, pool: string, context: unknown, settings: StepSettings) {
     this.#steps = new CallSteps(served, this, this.#cancellation, settings);
     this.#served = served;
     this.pool = pool;
@@ -136,22 +120,26 @@ export class HandlerCall implements RunningCall {
     Object.defineProperty(this, 'received', { value, writable: true, enumerable: true });
   }
 
-  /** Bound, since handlers take it out of their Call. */
-  get checkpoint(): () => Promise<void> {
-    return () => {
-      if (!this.#settings.resumesByHand)
-        throw new TypeError(
-          `${this.method}: there is no 'checkpoint' in 'rserpool/rpc', or with 'strict'. Record progress with 'call.step' instead.`,
-        );
-      this.#steps.exclude("'call.checkpoint'");
-      const checkpoint = this.#checkpoint();
-      checkpoint.catch(() => undefined); // a handler that does not await it must not end the process
-      return checkpoint;
-    };
+  /** Bound, since handlers destructure their Call. */
+  get step(): StepFunction {
+    return this.#steps.step.bind(this.#steps) as StepFunction;
   }
 
-  set checkpoint(value: () => Promise<void>) {
-    Object.defineProperty(this, 'checkpoint', { value, writable: true, enumerable: true });
+  set step(value: StepFunction) {
+    Object.defineProperty(this, 'step', { value, writable: true, enumerable: true, configurable: true });
+  }
+
+  get stream(): StreamFunction {
+    return this.#steps.stream.bind(this.#steps) as StreamFunction;
+  }
+
+  set stream(value: StreamFunction) {
+    Object.defineProperty(this, 'stream', { value, writable: true, enumerable: true, configurable: true });
+  }
+
+  /** Gives a program that still calls this its upgrade step. */
+  checkpoint(): never {
+    throw new TypeError("a call has no 'checkpoint'. Record progress with 'call.step' instead.");
   }
 
   get hasReadReceived(): boolean {
@@ -162,21 +150,8 @@ export class HandlerCall implements RunningCall {
     return this.#cancellation.signal;
   }
 
-  get innerSignal(): AbortSignal {
-    return this.#cancellation.innerSignal;
-  }
-
   get #isCancelled(): boolean {
     return this.#cancellation.hasFired;
-  }
-
-  get leftMs(): number {
-    return Math.max(0, Math.ceil(this.#served.remainingMs));
-  }
-
-  /** Another service may have done something for it. */
-  get hasEffects(): boolean {
-    return this.#innerCalls > 0;
   }
 
   /** In `add(sku, count)`, `count` is this object. That must not end as a total of "0[object Object]". */
@@ -188,10 +163,6 @@ export class HandlerCall implements RunningCall {
 
   [declareLive](): void {
     if (this.#isLive) return;
-    if (this.#settings.resumesByHand)
-      throw new TypeError(
-        `${this.method}: 'liveStream' needs a server of 'rserpool/rpc', or the option 'strict'.`,
-      );
     const { invocation } = this.#steps;
     if (invocation?.isRunning !== true || invocation.plainItems > 0)
       throw new TypeError(
@@ -202,47 +173,13 @@ export class HandlerCall implements RunningCall {
     this.#served.continues('live');
   }
 
-  innerOrder(hasOwnKey: boolean, input?: EncodedValue): KeyOrder {
-    const order = this.#served.keyScheme.innerOrder[hasOwnKey ? 'own' : 'inherited'];
-    if (order === 'sorted' && sortedForm(input) !== canonicalForm(input)) this.#served.onNewerKey();
-    return order;
-  }
-
-  keyOfInner(pool: string, method: string, input: EncodedValue, hasOwnKey = false): string {
-    const served = this.#served;
-    if (!hasOwnKey)
-      this.#steps.exclude("'{ parent: call }'. Make that call in a step, with '{ parent: step }'");
-    const form = served.keyScheme.innerFormOf(input);
-    const name = digest(JSON.stringify([pool, method, digest(form ?? '')]));
-    if (this.#hasReadReceived) served.continues();
-    const { key, place } = served.innerKey(name);
-    if (place !== '' && !hasOwnKey) served.onNewerKey();
-    if (place !== '' && place !== this.#innerAt?.place) this.#innerAt = { place, counts: new Map() };
-    const counts =
-      (place === '' ? undefined : this.#innerAt?.counts) ?? (this.#inner ??= new Map<string, number>());
-    const count = (counts.get(name) ?? 0) + 1;
-    counts.set(name, count);
-    return place === '' ? `${key}/${count}` : `${key}/${place}/${count}`;
-  }
-
-  countInnerEffects(calls: number): void {
-    this.#served.countInnerEffects(calls);
-  }
-
-  countInner(calls: number): void {
-    this.#innerCalls += calls;
-  }
-
   /** The handler is about to run. @returns its input, with the upload if there is one */
   beginRun(input: unknown): unknown {
     const { upload } = this.#served;
-    this.#inner = this.#innerAt = undefined;
     this.#hasReadReceived = this.#hasReadKey = this.#isLive = false;
     if (upload === undefined) return input;
     if (this.#parts !== undefined) throw this.#uploadLost();
-    const parts = this.#settings.allowsUploadReuse
-      ? this.#readParts()
-      : readOnce(this.#readParts(), () => this.#uploadLost());
+    const parts = readOnce(this.#readParts(), () => this.#uploadLost());
     return upload === '' ? parts : { ...(input as object), [upload]: parts };
   }
 
@@ -272,7 +209,7 @@ export class HandlerCall implements RunningCall {
         this.#continues();
         if (!served.item(item)) await this.#credit();
         if (!this.#isCancelled) continue;
-        this.#cancellation.fire(); // the next run makes other calls than this one's `finally`
+        this.#cancellation.fire();
         break; // ends the generator too
       }
     } catch (thrown) {
@@ -313,30 +250,10 @@ export class HandlerCall implements RunningCall {
       );
     if (!this.#hasReadReceived) return;
     this.#served.continues();
-    if (!this.#settings.resumesByHand && (this.#hasReadKey || this.#served.hasEffects))
+    if (this.#hasReadKey || this.#served.hasEffects)
       throw new TypeError(
         `${this.method}: a stream that reads 'call.received' can neither have side effects nor change the state. Use 'call.step' and 'call.stream' instead.`,
       );
-  }
-
-  async #checkpoint(): Promise<void> {
-    const served = this.#served;
-    // The next server would get all parts again, also those that the state has already.
-    if (served.upload !== undefined)
-      throw new TypeError(
-        `${this.method}: an upload cannot have checkpoints. Remove 'call.checkpoint()', or split the upload into several calls.`,
-      );
-    if (this.#hasReadReceived) served.continues();
-    const end = await new Promise<CheckpointEnd>((resolve) => served.checkpoint(resolve));
-    if (end === 'unsupported')
-      warnOnce(
-        "'call.checkpoint()' commits nothing for clients before 0.3, or with compatibility '0.2'. Upgrade the clients, and remove that setting.",
-        'Warning',
-      );
-    else if (end === 'over' || this.#isCancelled) {
-      this.#cancellation.fire();
-      throw this.#steps.stopError;
-    }
   }
 
   /** @returns false if it has left instead */

@@ -1,48 +1,33 @@
 import { types } from 'node:util';
 import { callFailures } from '@rserpool/call-engine';
-import type { CallFailure, CallKind, ServedCall } from '@rserpool/call-engine';
+import type { CallFailure, ServedCall } from '@rserpool/call-engine';
 import { TransportError } from '@rserpool/core';
 import { ErrorCode } from '@rserpool/pool';
 import type { Log } from '@rserpool/pool';
 import { formatThrown } from '@rserpool/pool/internal';
 import { CallError, isChosenFailure, messageOf } from '../call-error.ts';
-import type { CallRules } from '../call-rules.ts';
 import { checkedInput } from './contracts.ts';
 import type { StandardSchema } from './contracts.ts';
 import { HandlerCall } from './handler-call.ts';
-import type { CallSettings } from './handler-call.ts';
 import { isStream, streamEnd } from '../hooks.ts';
-import type { HookGuard, ItemMapper, ServerHook } from '../hooks.ts';
-import { innerMessageOf } from './inner-errors.ts';
-import type { SecondArgument } from '../../compatibility/second-parameter.ts';
+import type { ItemMapper, ServerHook } from '../hooks.ts';
+import { innerMessageOf, wouldMislead } from './inner-errors.ts';
 import type { Method } from './served-methods.ts';
-import type { CallSteps } from './steps/call-steps.ts';
+import { rejectStreamChange } from './server-hooks.ts';
+import type { CallSteps, StepSettings } from './steps/call-steps.ts';
 import type { Invocation } from './steps/invocation.ts';
-
-/** How a method is run. */
-export interface RunStyle {
-  readonly kind: CallKind;
-  readonly secondArgument: SecondArgument;
-  /** As a stream, it keeps pace with its reader. */
-  readonly isPaced: boolean;
-}
+import { rejectionOfErrorData } from './steps/recorded-value.ts';
 
 /** A method, and all that its calls need. */
-export interface Handler extends RunStyle, CallSettings {
+export interface Handler extends StepSettings {
   readonly method: Method;
-  /** The class of the method's Calls. */
-  readonly Call: typeof HandlerCall;
   /** Undefined for a class: the method then runs on the state. */
   readonly target: object | undefined;
   readonly schema: StandardSchema | undefined;
-  /** Makes the method's input of the one that has arrived. */
-  readonly receive: (value: unknown, name: string) => unknown;
-  /** The hooks, whose `next` ends with the stream, and inside them those of earlier releases, which get the stream and return one. */
-  readonly outerHook: ServerHook | undefined;
-  readonly innerHook: ServerHook | undefined;
-  readonly guard: HookGuard;
-  readonly hidesCode: CallRules['hidesCode'];
-  readonly rejectionOfErrorData: CallRules['rejectionOfErrorData'];
+  /** As a stream, it keeps pace with its reader. */
+  readonly isPaced: boolean;
+  /** All hooks of the server, nested. */
+  readonly hook: ServerHook | undefined;
   readonly mapItems: ItemMapper | undefined;
   readonly ownerOf: ((call: HandlerCall) => unknown) | undefined;
   readonly log: Log;
@@ -75,23 +60,20 @@ export class HandlerRun {
   }
 
   async run(): Promise<void> {
-    const { outerHook, innerHook, guard, busy } = this.#handler;
+    const { hook, busy } = this.#handler;
     busy.runs++;
     try {
-      let result;
-      if (outerHook !== undefined) result = await outerHook(this.#call, () => this.#next());
-      else
-        result = await (innerHook === undefined
-          ? this.#steps.drive((invocation) => this.#runPlain(invocation))
-          : this.#next());
+      let result = await (hook === undefined
+        ? this.#steps.drive((invocation) => this.#runPlain(invocation))
+        : hook(this.#call, () => this.#next()));
       if (isStream(result)) result = await this.#send(result);
-      // A hook that has not waited for `next` cannot leave half a change behind.
-      if (this.#running !== undefined) {
-        guard.onEarlyResult?.();
-        await this.#running;
-      }
-      if (this.#streamed !== undefined && result !== streamEnd)
-        await guard.onReplacedStream?.(this.#streamed);
+      // The value would hide that the handler goes on to succeed, and its caller would repeat a finished call.
+      if (this.#running !== undefined)
+        throw new TypeError(
+          "an 'around' hook has returned a value while the handler was still running. Await 'next', or throw a CallError to give up on the call.",
+        );
+      // A hook that has caught the stream's error would make a part of the items look like all of them.
+      if (this.#streamed !== undefined && result !== streamEnd) await this.#streamed.then(rejectStreamChange);
       if (this.#last === 'threw') this.#served.restart(false);
       this.#restIfIdle();
       this.#served.done(result === streamEnd ? undefined : result);
@@ -149,21 +131,16 @@ export class HandlerRun {
   }
 
   async #runToEnd(invocation: Invocation): Promise<unknown> {
-    const { innerHook, kind } = this.#handler;
-    const invoke = async (): Promise<unknown> => {
-      try {
-        const result = await this.#invoke(invocation);
-        // Only a transaction must know whether its stream threw. Other hooks get the handler's own object, such as a Readable.
-        if (isStream(result)) return kind === 'change' ? this.#watched(result, invocation) : result;
-        this.#onReturn(invocation);
-        return result;
-      } catch (thrown) {
-        this.#onThrow(invocation);
-        throw thrown;
-      }
-    };
-    const result = await (innerHook === undefined ? invoke() : innerHook(this.#call, invoke));
-    return isStream(result) ? this.#send(result, invocation) : result;
+    let result;
+    try {
+      result = await this.#invoke(invocation);
+    } catch (thrown) {
+      this.#onThrow(invocation);
+      throw thrown;
+    }
+    if (isStream(result)) return this.#send(this.#watched(result, invocation), invocation);
+    this.#onReturn(invocation);
+    return result;
   }
 
   #invoke(invocation: Invocation): unknown {
@@ -182,14 +159,12 @@ export class HandlerRun {
   }
 
   #callMethod(invocation: Invocation): unknown {
-    const { method, target, schema, secondArgument, outerHook, innerHook } = this.#handler;
-    if ((outerHook ?? innerHook) !== undefined) HandlerCall.captureContext(this.#call);
+    const { method, target, schema, hook } = this.#handler;
+    if (hook !== undefined) HandlerCall.captureContext(this.#call);
     if (this.#last !== 'none') this.#state = this.#served.restart(true);
     this.#last = 'running';
     const self = target ?? this.#state;
-    const call = secondArgument(
-      this.#handler.unwinds ? HandlerCall.boundTo(this.#call, invocation) : this.#call,
-    );
+    const call = HandlerCall.boundTo(this.#call, invocation);
     const input = this.#call.beginRun(this.#input());
     invocation.onMethodCall(target === undefined ? self : undefined);
     if (schema === undefined) return method.call(self, input, call);
@@ -200,7 +175,7 @@ export class HandlerRun {
 
   #input(): unknown {
     try {
-      return this.#handler.receive(this.#served.input, 'input');
+      return this.#served.input;
     } catch (thrown) {
       throw new CallError(ErrorCode.invalidArgument, `${this.#call.method}: ${messageOf(thrown)}`);
     }
@@ -219,13 +194,12 @@ export class HandlerRun {
   }
 
   async #send(items: AsyncIterable<unknown>, invocation?: Invocation): Promise<unknown> {
-    const { outerHook, guard, mapItems, isPaced } = this.#handler;
+    const { mapItems, isPaced } = this.#handler;
     this.#streamed = this.#running;
     this.#rest(); // a stream whose reader has left may wait for its next event for ever
     try {
-      guard.check();
-      const isPlain = outerHook === undefined && mapItems === undefined;
-      await this.#call.sendAll(isPlain ? items : this.#checked(items), isPaced, invocation);
+      const sent = mapItems === undefined ? items : this.#mapped(items, mapItems);
+      await this.#call.sendAll(sent, isPaced, invocation);
       return streamEnd;
     } catch (thrown) {
       this.#onThrow(invocation);
@@ -233,15 +207,12 @@ export class HandlerRun {
     }
   }
 
-  /** The items that may leave. */
-  async *#checked(items: AsyncIterable<unknown>): AsyncGenerator {
-    const { guard, mapItems } = this.#handler;
+  async *#mapped(items: AsyncIterable<unknown>, mapItems: ItemMapper): AsyncGenerator {
     const call = this.#call;
     let hasDropped = false;
     for await (const item of items) {
-      const mapped = mapItems === undefined ? item : await mapItems(item, call);
-      const isDropped = mapItems !== undefined && mapped === undefined;
-      guard.check(); // another stream may have ended meanwhile
+      const mapped = await mapItems(item, call);
+      const isDropped = mapped === undefined;
       hasDropped ||= isDropped;
       // After a failover, such a handler would leave out too few items.
       if (hasDropped && call.hasReadReceived)
@@ -288,12 +259,12 @@ export class HandlerRun {
   }
 
   #failureOf(thrown: unknown): CallFailure {
-    const isUnknown = this.#call.hasEffects || this.#running !== undefined || CallError.mayBeDone(thrown);
+    const isUnknown = this.#running !== undefined || CallError.mayBeDone(thrown);
     const perhaps = isUnknown ? 'perhaps' : undefined;
     const done = this.#hasReturned ? 'yes' : perhaps;
-    if (thrown instanceof CallError && !this.#handler.hidesCode(thrown, this.#handler.target === undefined)) {
+    if (thrown instanceof CallError && !wouldMislead(thrown, this.#handler.target === undefined)) {
       const { code, message, data } = thrown;
-      const rejection = data === undefined ? undefined : this.#handler.rejectionOfErrorData(data);
+      const rejection = data === undefined ? undefined : rejectionOfErrorData(data);
       if (rejection === undefined)
         return { code, message, data, done, ...(isChosenFailure(thrown) && { chosen: true }) };
       const text = `${this.#call.method}: its error '${code}' cannot be sent, because ${rejection}`;

@@ -31,7 +31,7 @@ export function heapSize(): HeapSize {
 
 /** The old generation's size, if flags or a worker's limits set it. It can then be as little as a quarter of V8's limit. */
 function configuredInNode(limitBytes: number): number | undefined {
-  // Not imported, because `rserpool/handler` must also load on hosts that have no worker threads.
+  // Not imported, because `rserpool/rpc/handler` must also load on hosts that have no worker threads.
   const threads = process.getBuiltinModule('node:worker_threads') as
     Partial<typeof WorkerThreads> | undefined;
   const maxYoungGenerationSizeMb = threads?.resourceLimits?.maxYoungGenerationSizeMb ?? NaN;

@@ -1,4 +1,4 @@
-// Programs of 0.2 export a server, but not the interfaces that its methods use. The server's type has had those methods since 0.3, and
+// A program may export its server, but not the interfaces that its methods use. The server's type has those methods, and
 // `declaration: true` fails on a name that another module keeps to itself.
 
 /** T spelt out, if that gives the very same type. @internal */

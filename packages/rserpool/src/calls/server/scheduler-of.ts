@@ -1,4 +1,4 @@
-// Apart from serve.ts, so that `rserpool/handler` does not load the pool element and its transports.
+// Apart from serve.ts, so that `rserpool/rpc/handler` does not load the pool element and its transports.
 import { CallScheduler, callLimitDefaults } from '@rserpool/call-engine';
 import { pick } from '@rserpool/pool/internal';
 import type { Given } from '@rserpool/pool/internal';

@@ -2,7 +2,6 @@ import { constants } from 'node:os';
 import { maxValueBytes } from '@rserpool/call-engine';
 import type { PoolElementOptions } from '@rserpool/pool';
 import {
-  anObject,
   callback,
   check,
   flag,
@@ -10,44 +9,51 @@ import {
   listOf,
   milliseconds,
   number,
+  plainObject,
   poolElementChecks,
   text,
+  wrongArgument,
 } from '@rserpool/pool/internal';
-import type { Checks } from '@rserpool/pool/internal';
-import type { WidenedOptions } from '../../compatibility/hand-made-types.ts';
+import type { Check, Checks } from '@rserpool/pool/internal';
 import type { Call } from '../call-types.ts';
+import { invalid } from '../entry-options.ts';
 import type { Inputs } from './contracts.ts';
 import { hookOrList } from '../hooks.ts';
 import type { ItemMapper, ServerHook } from '../hooks.ts';
 
-/** Options of {@link serve} that say what is callable, and how it runs. */
-export interface ServiceOptions<H = object, Context = never> {
+/** The options of `serve`, `handler` and `testPool` that choose the methods, and what runs around them. */
+export interface MethodOptions {
   /**
-   * Recommended for all new code. The server infers nothing from the source code of handlers and hooks, so decorators and `.bind` are
-   * safe. A handler's second parameter is always its `Call`, and `methods` is required. A stream of a class waits for its reader at each
-   * `yield` (backpressure), unless it has steps or is listed in `readAhead`. There is no `checkpoint`, and a stream that reads
-   * `call.received` fails if it has side effects or changes the state. For this server's calls, `strict` overrides `compatibility`.
-   * Default: false.
+   * The methods that clients may call. None may be named `then`, `close` or `session`, and an unknown name is rejected at startup. If the
+   * list has the type `string[]`, `connect<typeof server>` cannot see it and keeps all methods.
    */
-  readonly strict?: boolean | undefined;
+  readonly methods: readonly string[];
   /**
-   * When a run of a handler with steps is discarded, its steps reject with an `AbortError`, so `finally`, `await using` and limiters release
-   * what they hold. That run starts no more steps and cannot change the state. Its `catch` blocks run too, so keep their side effects in
-   * steps. Default: false, so a discarded run is suspended forever.
+   * A hook `(call, next) => result` that runs around each handler, before the input is checked. `next()` runs the handler, and the caller
+   * gets what the hook returns or throws. In a list of hooks, the first is the outermost.
+   *
+   * A hook that returns nothing passes on the error of `next`, and fails the call if it has dropped a result or never called `next`. It may not
+   * return a value while the handler is running. It may call `next` again only after that has failed: the idempotency key stays the same, and the state changes at most once.
+   *
+   * For a stream, `next` ends after the last item and gives an empty object. A hook that checks results can recognise that object by
+   * `Symbol.for('rserpool.streamEnd') in Object(result)`. A hook that iterates or replaces it fails the call; use `mapItems` to change
+   * items. Default: none.
    */
-  readonly unwind?: boolean | undefined;
+  readonly around?: ServerHook | readonly ServerHook[] | undefined;
+  /**
+   * For a class only: the streaming methods that may run 64 items ahead of their reader. That saves a round trip for each item. Default:
+   * none, so a stream without steps waits for its reader at each `yield`, like a local generator.
+   */
+  readonly readAhead?: readonly string[] | undefined;
+}
+
+/** The options of `serve`, `handler` and `testPool` that say how the methods run. */
+export interface ServiceOptions<H = object, Context = never> extends MethodOptions {
   /**
    * For a class only: how large a session's state may grow, up to 1,044,480 bytes, which is the limit of an input.
    * Default: 65,012.
    */
   readonly maxStateBytes?: number | undefined;
-  /**
-   * The methods that clients may call. `#private` methods and those of Node's base classes are never callable, and no method may be named
-   * `then`, `close` or `session`. `serve` rejects an unknown name when it starts.
-   * If the list has the type `string[]`, `connect<typeof server>` cannot see it and keeps all methods. Default: all methods, also
-   * those that TypeScript calls `private`; the server then logs their names once.
-   */
-  readonly methods?: readonly string[] | undefined;
   /** The handlers' dependencies, such as a database pool. Handlers get them as `call.context`. They are not session state. Default: none. */
   readonly context?: Context | undefined;
   /**
@@ -57,21 +63,6 @@ export interface ServiceOptions<H = object, Context = never> {
    * Order>`, hides the schemas from `connect<typeof server>`. Default: inputs are not checked.
    */
   readonly inputs?: Inputs<H> | undefined;
-  /**
-   * A hook `(call, next) => result` that runs around each handler, before the input is checked. `next()` runs the handler, and the caller
-   * gets what the hook returns or throws. In a list of hooks, the first is the outermost. A hook may call `next` again: the idempotency key
-   * stays the same, and the state changes at most once.
-   *
-   * For a stream, `next` ends after the last item and gives an empty object. A hook that checks results can recognise that object by
-   * `Symbol.for('rserpool.streamEnd') in Object(result)`. A hook that iterates it fails the call, and the server then sends no more
-   * streams; use `mapItems` to change items.
-   *
-   * One exception is deprecated and exists for programs of 0.2. If a hook's own code contains `for await`, `Symbol.asyncIterator` or an
-   * async generator, or replaces a result that it has tested with a name such as `isStream`,
-   * that hook and all after it get the stream from `next` and return the stream to send. The process then warns once.
-   * Comments, strings and code in other functions do not count, and with `strict` nothing does. Default: none.
-   */
-  readonly around?: ServerHook | readonly ServerHook[] | undefined;
   /**
    * Returns the ID of the calling user, as in `(call) => call.user?.id`, or `undefined` for an anonymous visitor. It runs after the
    * hooks, and may be async. A session belongs to the first owner who calls it, so a cart survives the login. Calls of anybody else then
@@ -91,11 +82,6 @@ export interface ServiceOptions<H = object, Context = never> {
    */
   readonly once?: readonly string[] | undefined;
   /**
-   * For a class only: the streaming methods that may run 64 items ahead of their reader although they use `this`. That saves a round trip
-   * for each item. Default: none, so a stream that uses `this` waits for its reader at each `yield`, like a local generator.
-   */
-  readonly readAhead?: readonly string[] | undefined;
-  /**
    * For a class only: a function `(state, stored) => void` that updates the state of an older version of the class in place. `state` is the
    * instance, with the stored fields and the new defaults. `stored` is a copy of the stored fields alone, also of those whose name now
    * belongs to a getter. The function runs whenever a stored state comes to a server, so it must leave an up-to-date state alone. It cannot
@@ -105,23 +91,23 @@ export interface ServiceOptions<H = object, Context = never> {
 }
 
 type Owner = string | number | bigint | null | undefined;
-type LoadFunction = WidenedOptions['load'];
 type Migration<H> = (state: InstanceOf<H> & Record<string, unknown>, stored: Record<string, unknown>) => void;
 /** For a generic H this counts as `unknown`. So the compiler sees no variance, and the options for one class pass for those of another. */
 type InstanceOf<H> = { unknown: unknown; [known: number]: H extends new () => infer S ? S : never }[KeyOf<H>];
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- the compiler ignores such a branch until it knows H
 type KeyOf<H> = H extends new () => unknown ? any : 'unknown';
 
-/** Options of {@link serve}; all are optional. */
+/** The options of `PoolElement.register` that `serve` sets itself. */
+type OwnElementOption = 'pool' | 'serve' | 'service' | 'cookies';
+
+/** Options of {@link serve}. Only `methods` is required. */
 export interface ServeOptions<H = object, Context = never>
-  extends
-    ServiceOptions<H, Context>,
-    Omit<PoolElementOptions, 'pool' | 'serve' | 'service' | 'cookies' | 'commits' | 'resumable'> {
+  extends ServiceOptions<H, Context>, Omit<PoolElementOptions, OwnElementOption | 'commits' | 'resumable'> {
   /**
-   * The state key, which encrypts the cookies and tokens of sessions: 64 hexadecimal digits, as `openssl rand -hex 32` prints them. All
-   * servers of the pool need the same state key. To replace it, give all servers `old,new`, then `new,old`, then `new`. A server of a class
-   * starts without a state key only if no other host can reach it; a server of an object needs one only for steps. Default: RSERPOOL_KEY, or else the
-   * file `state.key` of the credential.
+   * The state key, which encrypts the cookies, tokens and journals that clients hold: 64 hexadecimal digits, as `openssl rand -hex 32`
+   * prints them. All servers of the pool need the same state key. To replace it, give all servers `old,new`, then `new,old`, then `new`. A
+   * server of a class does not start without one; a server of an object needs one only for steps. Default: RSERPOOL_KEY, or else the file
+   * `state.key` of the credential.
    */
   readonly key?: string | undefined;
   /** A session token that was saved longer ago fails with 'token-expired'. Each `save()` restarts the time. Default: Infinity. */
@@ -152,11 +138,14 @@ export interface ServeOptions<H = object, Context = never>
   readonly memoryBudget?: boolean | undefined;
   /** How many streams may be open at the same time. Further streams fail with 'overloaded'. Default: 10,000. */
   readonly maxStreams?: number | undefined;
-  /**
-   * The process signals on which the server drains; false for none. The process ends after the drain, unless the application listens for
-   * the signal too. Default: `['SIGTERM']`.
-   */
+  /** The process signals on which the server drains; false for none. Default: `['SIGTERM']`. */
   readonly signals?: boolean | readonly NodeJS.Signals[] | undefined;
+  /**
+   * Whether the process exits once a signal has drained its servers. Pass `false` if the application ends the process itself. Pass `true` to
+   * exit even if something else listens for the signal, as libraries such as signal-exit do; the exit does not wait for such a listener. If
+   * the servers of a process differ, `false` wins. Default: Node's rule, so the process exits unless it has another listener for the signal.
+   */
+  readonly exitAfterDrain?: boolean | undefined;
   /**
    * The limit for a drain, whether a signal, an operator or a failed health check has caused it. Running calls get four fifths of this time
    * to finish, and streams get half; then they run again at another server. Set it above your longest call, and below the time after which
@@ -168,7 +157,7 @@ export interface ServeOptions<H = object, Context = never>
    * Default: the part of the last second in which the event loop or the host's processors were busy, whichever is more. If you set
    * `policy`, no load is measured unless you also set `load`. With either option, clients follow the policy even to a server that fails.
    */
-  readonly load?: LoadFunction | undefined;
+  readonly load?: (() => number | Promise<number>) | undefined;
   /**
    * The approximate interval at which a server compares its load with the rest of its pool. If it has more sessions or is much busier,
    * it moves some sessions away, so that new servers get their share of long sessions. A session with a running stream is never moved.
@@ -183,14 +172,35 @@ const signalName = check(
   (name) => typeof name === 'string' && Object.hasOwn(constants.signals, name) && !/KILL|STOP/.test(name),
 );
 
-export const serveChecks: Checks<ServeOptions> = {
-  ...poolElementChecks,
-  strict: flag,
-  unwind: flag,
+const servedMethodNames: Check = (value, what) => {
+  if (value !== undefined) return methodNames(value, what);
+  throw invalid(
+    `the option '${what}' is required. List the methods that clients may call, as in methods: ['add'].`,
+  );
+};
+
+const schemas: Check = (value, what) => {
+  // A misspelt import must not turn validation off.
+  for (const [method, schema] of Object.entries(plainObject(value, what) as object))
+    if (schema === undefined) throw wrongArgument(`${what}.${method}`, 'a schema', schema);
+  return value;
+};
+
+const {
+  pool: _pool,
+  serve: _serve,
+  service: _service,
+  cookies: _cookies,
+  ...elementChecks
+} = poolElementChecks;
+
+/** @internal */
+export const serveChecks: Checks<ServeOptions<object, unknown>> = {
+  ...elementChecks,
   maxStateBytes: integer(1, maxValueBytes),
-  methods: methodNames,
+  methods: servedMethodNames,
   context: (value) => value,
-  inputs: anObject,
+  inputs: schemas,
   around: hookOrList,
   owner: callback,
   mapItems: callback,
@@ -205,6 +215,7 @@ export const serveChecks: Checks<ServeOptions> = {
   memoryBudget: flag,
   maxStreams: number(0),
   signals: (value, what) => (typeof value === 'boolean' ? value : listOf('signals', signalName)(value, what)),
+  exitAfterDrain: flag,
   load: callback,
   rebalanceIntervalMs: milliseconds,
 };

@@ -143,10 +143,9 @@ type Listed<Options, Option extends string> =
  * The `Declared` options, which suggest names of methods. `Options` and `Schemas` are inferred from the argument. They are apart because
  * callbacks delay `Options` until the handlers have been checked.
  */
-export type CheckedOptions<Declared, H, Options, Schemas, Exact = H> = Declared &
+export type CheckedOptions<Declared, H, Options, Schemas> = Declared &
   Noted<Options> &
   MethodNames<H> &
-  IfStrict<Options, StrictlyChecked<Exact, Options>> &
   Partial<Record<'inputs', Noted<Schemas>>>;
 /** Infers T and demands nothing. A plain T would let unknown properties pass. */
 type Noted<T> = [T] extends [never] ? T | object : unknown;
@@ -161,15 +160,7 @@ type MethodNames<H> = Readonly<
   >
 >;
 
-/** Demands nothing of options that may lack `strict`, such as generic ones. */
-type IfStrict<Options, Demands> = { loose: unknown; [strict: number]: Demands }[Strictness<Options>];
-type Strictness<Options> = 0 extends 1 & Options
-  ? 'loose'
-  : [Options] extends [{ strict: true }]
-    ? // eslint-disable-next-line @typescript-eslint/no-explicit-any -- the compiler ignores such a branch until it knows Options
-      any
-    : 'loose';
-/** What `strict` demands of the options for these handlers. */
+/** Demands the option `methods`, and that each of those methods takes one input and then only the Call. */
 export type StrictlyChecked<H, Options> = StrictOptions<Misfits<Served<H>, Listed<Options, 'methods'>>>;
 /** A missing property is how the compiler comes to print the text. */
 type StrictOptions<Misfit extends string> = { readonly methods: object } & Record<

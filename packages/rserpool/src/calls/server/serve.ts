@@ -3,7 +3,6 @@ import type { CallScheduler, CallServerOptions } from '@rserpool/call-engine';
 import { NodeHost, PoolElement } from '@rserpool/pool';
 import type { Log, PoolElementOptions, ServedSession } from '@rserpool/pool';
 import {
-  checkOptions,
   consoleLog,
   elementVariables,
   guarded,
@@ -18,23 +17,29 @@ import {
 } from '@rserpool/pool/internal';
 import type { Given, LayerReports } from '@rserpool/pool/internal';
 import { AsyncContext } from '@rserpool/transport';
-import { callRulesOf } from '../../compatibility/call-table.ts';
 import { CallMetrics } from './call-metrics.ts';
 import { busyMeter, reportLoad, shareSessions } from './balance.ts';
 import { originOf } from '../call-origin.ts';
 import type { Origin } from '../call-origin.ts';
-import { strictRules } from '../call-rules.ts';
-import type { CallRules } from '../call-rules.ts';
+import { checkEntryOptions } from '../entry-options.ts';
+import type { WithoutDroppedOptions } from '../entry-options.ts';
 import { callLayer } from './call-layer.ts';
 import { Handlers } from './handlers.ts';
 import { schedulerOf } from './scheduler-of.ts';
 import { replacingReloaded } from '../hot-reload.ts';
 import { serveChecks } from './serve-options.ts';
 import type { ServeOptions } from './serve-options.ts';
-import type { Checked, CheckedOptions, ContextOf, PoolServer, ServedApi } from './serve-types.ts';
+import type {
+  Checked,
+  CheckedOptions,
+  ContextOf,
+  PoolServer,
+  ServedApi,
+  StrictlyChecked,
+} from './serve-types.ts';
 import { drainOn } from './signals.ts';
 import type { AfterDrain, Shutdown } from './signals.ts';
-import { StateKeys, digest, guardKeyless } from './state-keys.ts';
+import { StateKeys, digest, missingKeyError } from './state-keys.ts';
 import { journalCiphers } from './steps/journal-ciphers.ts';
 import type { StepTestOptions } from './steps/test-checks.ts';
 
@@ -48,60 +53,74 @@ const policies = {
 } as const;
 
 /**
- * Serves the methods of a class or an object as a member of a pool, by the rules of release 0.5.
- * @deprecated Import `serve` from 'rserpool/rpc', which rejects mistakes that this one accepts. This function keeps working;
- * docs/reference/older-entry-points.md has its rules and the migration.
- * @throws RSerPoolError `invalid-argument` for an invalid option or handler, and the errors of {@link PoolElement.register}
+ * Serves the methods of a class or an object as a member of a pool. Resolves once a registrar has accepted the server. Clients call the
+ * methods with `connect`.
+ *
+ * - With a class, each session has its own instance, whose fields are the session state. The client holds that state, encrypted, so it
+ *   survives this server. A session's calls run in order. Each changes the state at most once, and one that throws changes nothing.
+ * - With an object, there is no session state, and each call may go to a different server.
+ *
+ * **Handlers run at least once.** After a failover, a handler runs again on another server, possibly while the first run continues. Put
+ * side effects into `call.step`, and pass the step's idempotency key. By default, the server drains gracefully on SIGTERM.
+ * @throws RSerPoolError `invalid-argument` for an invalid or unknown option, a class whose fields are not plain data, or a class without a
+ * state key. Also the errors of `PoolElement.register`, such as `no-registrar`.
+ * @example
+ * ```ts
+ * import { serve } from 'rserpool/rpc';
+ *
+ * export class Cart {
+ *   skus: string[] = [];
+ *
+ *   add(sku: string) {
+ *     return this.skus.push(sku);
+ *   }
+ * }
+ *
+ * await serve('carts', Cart, { methods: ['add'] });
+ * ```
  */
 export async function serve<H extends object, Options = unknown, Schemas = unknown, Exact = unknown>(
   pool: string,
   handlers: H & Checked<H, Schemas, Exact>,
-  options: CheckedOptions<ServeOptions<H, ContextOf<H>>, H, Options, Schemas, Exact> = {},
+  options: CheckedOptions<ServeOptions<H, ContextOf<H>>, H, Options, Schemas> &
+    StrictlyChecked<Exact, Options> &
+    WithoutDroppedOptions,
 ): Promise<PoolServer<ServedApi<H, Options, Schemas>>> {
-  // oxlint-disable-next-line typescript/no-deprecated -- it only finds its caller
-  return startServer(pool, handlers, { ...releasedSetup(pool, options), origin: originOf(serve) });
+  poolName(pool, 'pool');
+  const checked = checkEntryOptions<ServeOptions<object, unknown>>('serve', options, serveChecks, [
+    'methods',
+  ]);
+  return startServer(pool, handlers, checked, { origin: originOf(serve) });
 }
 
-/** How an entry point wants its server to run. @internal */
-export interface ServerSetup {
-  readonly options: Given<ServeOptions<object, unknown>>;
-  readonly rules: CallRules;
-  readonly afterDrain: AfterDrain;
-  /** Defined in a test, where calls with steps are replayed, and each session may be sent to another server after each call. */
-  readonly testing?: StepTestOptions & { readonly movesSessions: boolean };
+interface ServerSetup {
+  /** Defined in a test, where calls with steps are replayed, and each session is sent to another server after each call. */
+  readonly testing?: StepTestOptions;
   /** Without it, no reload replaces the server. */
   readonly origin?: Origin;
 }
 
-/** Checks the arguments of {@link serve}. @throws RSerPoolError invalid-argument @internal */
-export function releasedSetup(pool: string, given: ServeOptions<object, unknown>): ServerSetup {
-  poolName(pool, 'pool');
-  const options = checkOptions<typeof given>('serve', given, serveChecks);
-  const rules = options.strict === true ? strictRules : callRulesOf(options);
-  return { options, rules, afterDrain: 'exit-if-listeners-are-polite' };
-}
-
-/** @internal */
+/** @param options have passed their checks @internal */
 export async function startServer(
   pool: string,
   handlers: object,
-  { options, rules, afterDrain, testing, origin }: ServerSetup,
+  options: Given<ServeOptions<object, unknown>>,
+  { testing, origin }: ServerSetup,
 ): Promise<PoolElement> {
   const startupContext = AsyncContext.capture();
   const { signals = true, drainTimeoutMs = 10_000 } = options;
   const log = guardedLog(options.log ?? consoleLog);
-  const service = new Handlers(pool, handlers, options, log, rules, testing);
+  const service = new Handlers(pool, handlers, options, log, testing);
   const hasState = service.newState !== undefined;
   const host = new NodeHost(log);
   const scheduler = schedulerOf(host, options);
   const sealing = hasState ? new StateKeys(pool, options) : undefined;
   let keys = sealing;
-  let needsKey = !rules.allowsKeylessLoopback;
-  if (needsKey && sealing?.isKeyless === true) guardKeyless(pool, false, log, sealing.advice);
+  if (sealing?.isKeyless === true) throw missingKeyError(pool, sealing.advice);
   // An object needs no key until its first step.
   const ciphers = journalCiphers(pool, () => {
     keys ??= new StateKeys(pool, options);
-    if (keys.isKeyless && needsKey) guardKeyless(pool, false, log);
+    if (keys.isKeyless) throw missingKeyError(pool);
     return keys.keys.map(({ bytes }) => bytes);
   });
   const engine = {
@@ -111,11 +130,11 @@ export async function startServer(
     scheduler,
     sealing,
     ciphers,
-    maxVersion: rules.maxVersion,
+    movesSessions: testing !== undefined,
     requestContext: () => startupContext,
   };
   const drainSignals = signals === true ? (['SIGTERM'] as const) : signals === false ? [] : signals;
-  const shutdown = { timeoutMs: drainTimeoutMs, heedsSecond: rules.heedsSecondSignal, afterDrain, log };
+  const shutdown = { timeoutMs: drainTimeoutMs, afterDrain: afterDrainOf(options.exitAfterDrain), log };
   const started = new AbortController();
   const meter = new CallMetrics(service.methods);
   const hostName = serverLabels(withClientEnvironment(options, elementVariables).labels)['host'];
@@ -127,15 +146,10 @@ export async function startServer(
     log,
     cookies: 'plain', // the engine of calls seals them itself
     serve: (connection) =>
-      serveCalls(connection, { ...engine, ...testing, meter, hostName, invitesComparison }, drainTimeoutMs),
-  };
-  const guard = (isOnlyHere: boolean): void => {
-    needsKey ||= !isOnlyHere;
-    if (sealing?.isKeyless === true) guardKeyless(pool, isOnlyHere, log, sealing.advice);
-    if (options.methods === undefined) logExposedMethods(pool, service.methods, isOnlyHere, log);
+      serveCalls(connection, { ...engine, meter, hostName, invitesComparison }, drainTimeoutMs),
   };
   const layer = callLayer(
-    { service, scheduler, meter, rules },
+    { service, scheduler, meter },
     {
       onStateKey: guarded('state.key', (text: string) => keys?.renew(text), log),
       onWaiting: (waiting) => abortStartupOn(drainSignals, waiting, started.signal, shutdown),
@@ -144,11 +158,16 @@ export async function startServer(
     },
   );
   const register = (): Promise<PoolElement> =>
-    PoolElement.registerGuarded(elementOptions, guard, undefined, layer);
+    PoolElement.registerGuarded(elementOptions, () => undefined, undefined, layer);
   const starting = origin ? replacingReloaded(pool, origin, drainTimeoutMs, register) : register();
   const element = await starting.finally(() => started.abort());
   for (const signal of drainSignals) drainOn(signal, element, shutdown);
   return element;
+}
+
+function afterDrainOf(exitAfterDrain: boolean | undefined): AfterDrain {
+  if (exitAfterDrain === undefined) return 'exit-if-no-listener';
+  return exitAfterDrain ? 'exit' : 'stay';
 }
 
 function namesPolicy({ policy, policyModule }: Given<ServeOptions<object, unknown>>): boolean {
@@ -176,13 +195,7 @@ function abortStartupOn(
     startup.abort();
     return Promise.resolve();
   };
-  for (const signal of signals)
-    drainOn(signal, { signal: started, drain }, { ...shutdown, heedsSecond: true });
-}
-
-function logExposedMethods(pool: string, methods: readonly string[], isOnlyHere: boolean, log: Log): void {
-  const text = `${methods.join(', ')}; choose them with the option 'methods'`;
-  log(isOnlyHere ? 'info' : 'warn', 'every client can call', { text, pool });
+  for (const signal of signals) drainOn(signal, { signal: started, drain }, shutdown);
 }
 
 function balance(

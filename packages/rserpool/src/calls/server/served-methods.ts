@@ -1,10 +1,10 @@
 import { EventEmitter } from 'node:events';
 import { ErrorCode, RSerPoolError } from '@rserpool/pool';
 import { wrongArgument } from '@rserpool/pool/internal';
-import { isNative } from '../../compatibility/source-text.ts';
+import { isNative } from './class-source.ts';
 import type { Call } from '../call-types.ts';
 
-export type Method = (this: object, input: unknown, call: Call | undefined) => unknown;
+export type Method = (this: object, input: unknown, call: Call) => unknown;
 
 /** Names that callers' objects have themselves. */
 const takenNames = ['then', 'close', 'session'];
@@ -23,17 +23,17 @@ const baseModules = [
 
 /**
  * The methods that clients may call.
- * @param chosen default: all, also inherited ones, except those of JavaScript's and Node's own classes
+ * @param chosen may name inherited methods, except those of JavaScript's and Node's own classes
  * @throws RSerPoolError invalid-argument
  */
-export function servedMethods(target: object, chosen: readonly string[] | undefined): Map<string, Method> {
+export function servedMethods(target: object, chosen: readonly string[]): Map<string, Method> {
   const methods = new Map<string, Method>();
   for (const owner of ancestryOf(target).own)
     for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(owner)))
       if (typeof value === 'function' && name !== 'constructor' && !methods.has(name))
         methods.set(name, value as Method);
   checkNames('methods', chosen, methods);
-  for (const name of methods.keys()) if (chosen?.includes(name) === false) methods.delete(name);
+  for (const name of methods.keys()) if (!chosen.includes(name)) methods.delete(name);
   const taken = takenNames.find((name) => methods.has(name));
   if (taken === undefined) return methods;
   throw wrongHandler(
@@ -44,10 +44,10 @@ export function servedMethods(target: object, chosen: readonly string[] | undefi
 /** @throws RSerPoolError invalid-argument */
 export function checkNames(
   option: string,
-  names: readonly string[] | undefined,
+  names: readonly string[],
   methods: ReadonlyMap<string, unknown>,
 ): void {
-  const unknown = names?.find((name) => !methods.has(name));
+  const unknown = names.find((name) => !methods.has(name));
   if (unknown !== undefined) throw wrongArgument(option, 'names of methods', unknown);
 }
 

@@ -2,7 +2,6 @@
 import { constants } from 'node:os';
 import type { Log, PoolElement } from '@rserpool/pool';
 import { nextTurn } from '@rserpool/transport';
-import { isPolite } from '../../compatibility/source-text.ts';
 
 /** A server, or one that still waits for its pool. */
 type Leaver = Pick<PoolElement, 'signal' | 'drain'>;
@@ -12,16 +11,13 @@ type Leaver = Pick<PoolElement, 'signal' | 'drain'>;
  *
  * - `stay` and `exit` are what the program has stated.
  * - `exit-if-no-listener` is Node's own rule: a signal ends the process unless the application listens for it.
- * - `exit-if-listeners-are-polite` is the frozen rule of the released `serve`, which reads the source text of listeners.
  */
-const afterDrains = ['stay', 'exit', 'exit-if-no-listener', 'exit-if-listeners-are-polite'] as const;
+const afterDrains = ['stay', 'exit', 'exit-if-no-listener'] as const;
 export type AfterDrain = (typeof afterDrains)[number];
 
 export interface Shutdown {
   /** How long the drain may take. */
   readonly timeoutMs: number;
-  /** A signal that comes again during the drain can end the process. */
-  readonly heedsSecond: boolean;
   readonly afterDrain: AfterDrain;
   readonly log: Log;
 }
@@ -35,11 +31,8 @@ const watched = new Map<NodeJS.Signals, Map<Leaver, Shutdown>>();
 const draining = new Map<NodeJS.Signals, AfterDrain>();
 /** Signals that end the process after the drain. */
 const fatal = new Set<NodeJS.Signals>();
-/** Signals that count for nothing while servers drain. */
-const heededOnce = new Set<NodeJS.Signals>();
 
 export function drainOn(signal: NodeJS.Signals, element: Leaver, shutdown: Shutdown): void {
-  if (!shutdown.heedsSecond) heededOnce.add(signal);
   const elements = watched.get(signal) ?? new Map<Leaver, Shutdown>();
   // In front of the others, since Node removes a `once` listener before it calls it.
   if (!watched.has(signal))
@@ -53,14 +46,13 @@ export function drainOn(signal: NodeJS.Signals, element: Leaver, shutdown: Shutd
 }
 
 /**
- * It stays a listener while servers drain, so that the process ends neither by a polite listener, nor by an application that cleans up and
- * sends the signal again, as NestJS does. Its own code reads the listeners, so released copies of this package find it polite.
+ * It stays a listener while servers drain, so that the process ends neither by a library such as signal-exit, nor by an application that
+ * cleans up and sends the signal again, as NestJS does.
  */
 function onSignal(signal: NodeJS.Signals = 'SIGTERM'): void {
-  if (draining.has(signal) && heededOnce.has(signal)) return;
   const leavers = [...(watched.get(signal) ?? [])];
   const isChosen = (rule: AfterDrain): boolean => leavers.some(([, { afterDrain }]) => afterDrain === rule);
-  const afterDrain = draining.get(signal) ?? afterDrains.find(isChosen) ?? 'exit-if-listeners-are-polite';
+  const afterDrain = draining.get(signal) ?? afterDrains.find(isChosen) ?? 'exit-if-no-listener';
   if (endsProcess(afterDrain, process.listeners(signal))) fatal.add(signal);
   if (!draining.has(signal)) void drainAll(signal, leavers, afterDrain);
 }
@@ -73,8 +65,6 @@ function endsProcess(afterDrain: AfterDrain, listeners: readonly object[]): bool
       return true;
     case 'exit-if-no-listener':
       return listeners.every((listener) => drainListener in listener);
-    case 'exit-if-listeners-are-polite':
-      return listeners.every(isPolite);
   }
 }
 
@@ -110,6 +100,5 @@ function raise(signal: NodeJS.Signals, afterDrain: AfterDrain): void {
 
 function unwatch(signal: NodeJS.Signals): void {
   watched.delete(signal);
-  heededOnce.delete(signal);
   process.off(signal, onSignal);
 }

@@ -1,8 +1,7 @@
 // Finds what a class would lose when a session moves to another server.
 import { EventEmitter } from 'node:events';
-import { KeptState } from '@rserpool/call-engine';
-import type { ValueCodec } from '@rserpool/call-engine';
-import { privateFieldsOf } from '../../compatibility/source-text.ts';
+import { KeptState, plainCodec } from '@rserpool/call-engine';
+import { privateFieldsOf } from './class-source.ts';
 import { messageOf } from '../call-error.ts';
 import { ancestryOf, wrongHandler } from './served-methods.ts';
 
@@ -21,11 +20,7 @@ const bases = new Map<string, SessionClass>([
  * @returns the properties of its instances that are no part of the state
  * @throws RSerPoolError invalid-argument
  */
-export function checkStateClass(
-  Session: SessionClass,
-  maxStateBytes?: number,
-  codec?: ValueCodec,
-): ReadonlySet<PropertyKey> {
+export function checkStateClass(Session: SessionClass, maxStateBytes?: number): ReadonlySet<PropertyKey> {
   const wrong = (text: string): Error => wrongHandler(`class ${Session.name}: ${text}`);
   const lost = 'would be lost when a session moves to another server';
   const { own, base } = ancestryOf(Session.prototype as object);
@@ -43,7 +38,7 @@ export function checkStateClass(
     throw wrong(`field '${arrow}' holds a function, and fields are state: make it a method`);
   const outside = new Set(Reflect.ownKeys(new Base()));
   try {
-    new KeptState(() => instance, [], outside, codec, undefined, maxStateBytes).replace(instance);
+    new KeptState(() => instance, [], outside, plainCodec, undefined, maxStateBytes).replace(instance);
   } catch (thrown) {
     throw wrong(`${messageOf(thrown)}: ${dependencies}`);
   }

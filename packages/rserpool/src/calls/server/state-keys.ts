@@ -1,7 +1,6 @@
 import { hash } from 'node:crypto';
 import type { CallServer, StateSealing } from '@rserpool/call-engine';
 import { ErrorCode, RSerPoolError } from '@rserpool/pool';
-import type { Log } from '@rserpool/pool';
 import {
   consoleLog,
   credentialStateKey,
@@ -35,7 +34,7 @@ export class StateKeys implements StateSealing {
   readonly #credential: string | undefined;
 
   /** @throws RSerPoolError invalid-argument */
-  constructor(pool: string, options: ServeOptions<object, unknown>) {
+  constructor(pool: string, options: Omit<ServeOptions<object, unknown>, 'methods'>) {
     const { key = options.environment === false ? '' : (readVariable('key') ?? '') } = options;
     this.poolHandle = poolHandle(pool);
     this.maxTokenAgeMs = options.maxTokenAgeMs ?? Infinity;
@@ -76,15 +75,9 @@ export function digest(data: Uint8Array | string): string {
   return hash('sha256', data, 'base64url');
 }
 
-/** A key that everybody knows will do on loopback: others on this machine could register servers of their own anyway. */
-export function guardKeyless(pool: string, isOnlyHere: boolean, log: Log, advice = makeKeyAdvice): void {
-  if (!isOnlyHere)
-    throw new RSerPoolError(
-      ErrorCode.invalidArgument,
-      `key: pool '${pool}' encrypts the session state and journals that its clients hold, so all its servers need the same secret key. ${advice}`,
-    );
-  log('info', 'no key', {
-    text: 'Without a state key, clients can read and forge session state. Set RSERPOOL_KEY before you deploy.',
-    pool,
-  });
+export function missingKeyError(pool: string, advice = makeKeyAdvice): RSerPoolError {
+  return new RSerPoolError(
+    ErrorCode.invalidArgument,
+    `key: pool '${pool}' encrypts the session state and journals that its clients hold, so all its servers need the same secret key. ${advice}`,
+  );
 }

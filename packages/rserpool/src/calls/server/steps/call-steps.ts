@@ -6,11 +6,11 @@ import { Invocation, outsideHandler } from './invocation.ts';
 import type { InvocationOwner } from './invocation.ts';
 import type { CallFacts, Source } from './running-step.ts';
 import { StatusReporter } from './status-reporter.ts';
+import { enclosingStep } from './step-arguments.ts';
 import type { StepContext } from './step-context.ts';
 import type { StepDefinition } from './step-execution.ts';
 import { StepLog } from './step-log.ts';
 import type { StepMonitor } from './step-monitor.ts';
-import type { StepRules } from './step-rules.ts';
 import type { Step, StepOptions } from './step-types.ts';
 import { TestChecks } from './test-checks.ts';
 import type { StepTestOptions } from './test-checks.ts';
@@ -25,10 +25,6 @@ const maxUnwindWaitMs = 1_000;
 
 /** What a method's steps depend on. */
 export interface StepSettings {
-  /** Why the method can have no steps, if that is so. */
-  readonly whyNoSteps: string | undefined;
-  readonly unwinds: boolean;
-  readonly stepRules: StepRules;
   /** Defined under `testPool`. */
   readonly testing: StepTestOptions | undefined;
   readonly monitor: StepMonitor;
@@ -49,7 +45,6 @@ export class CallSteps implements InvocationOwner {
   // Created when they are needed, which for most calls is never.
   #context: StepContext | undefined;
   #report: UnfinishedReport | undefined;
-  #status: StatusReporter | undefined;
   #stopError: Error | undefined;
 
   /** @param call the Call that hooks get */
@@ -59,10 +54,6 @@ export class CallSteps implements InvocationOwner {
     this.#cancellation = cancellation;
     this.#settings = settings;
     this.checks = settings.testing && new TestChecks(settings.testing);
-  }
-
-  get unwinds(): boolean {
-    return this.#settings.unwinds;
   }
 
   /** Ends a handler for which nobody waits. For a stream, that is the same as being left at a `yield`. */
@@ -75,17 +66,12 @@ export class CallSteps implements InvocationOwner {
     ));
   }
 
-  get #timeoutHint(): string | undefined {
-    return this.unwinds ? undefined : this.#settings.monitor.timeoutHint;
-  }
-
   isStop(thrown: unknown): boolean {
     return thrown !== undefined && thrown === this.#stopError;
   }
 
   /** Settles as `handle` does, or rejects earlier if a step leaves the call unfinished. */
   async drive(handle: (invocation: Invocation) => Promise<unknown>): Promise<unknown> {
-    if (this.#timeoutHint !== undefined) this.#reportStatus();
     for (;;) {
       const invocation = (this.invocation = new Invocation(this));
       const result = await invocation.start(handle);
@@ -133,40 +119,31 @@ export class CallSteps implements InvocationOwner {
   }
 
   onCancel(hasMoved: boolean): void {
-    const { host, method, hasTimedOut } = this.served;
-    const text = this.#timeoutHint;
-    const isOutsideSteps = this.invocation?.isRunning === true && this.#status?.runningStep === undefined;
-    if (text !== undefined && hasTimedOut && isOutsideSteps && !this.#cancellation.hasFired)
-      host.log('warn', 'call timed out', { text, method });
     this.#report?.onCancel(hasMoved);
     this.invocation?.run?.onCancel(hasMoved);
   }
 
   /** The call has been answered. */
   onEnd(): void {
-    this.#status?.stop();
+    this.#context?.status.stop();
   }
 
   #whyNoSteps(conflict: string | undefined): string | undefined {
-    const { whyNoSteps, stepRules } = this.#settings;
-    const conflictText = conflict && `steps cannot be used in a call with ${conflict}`;
-    return whyNoSteps ?? conflictText ?? stepRules.whyNoSteps(this.served);
+    if (conflict !== undefined) return `steps cannot be used in a call with ${conflict}`;
+    // A call that has a journal continues, even if the server that began it has demanded no key.
+    if (this.served.isResumable || this.served.journal !== undefined) return undefined;
+    return "a call with steps needs a session, a 'key' or a 'parent', or a retry would run its steps again. Pass '{ key }' as the call's second argument, with the same key in each retry.";
   }
 
-  /** With `unwind`, the handler's own Call is bound to its invocation. The Call of the hooks is shared, so there the async context decides. */
+  /** The handler's own Call is bound to its invocation. The Call of the hooks is shared, so there the async context decides. */
   #callingInvocation(): Invocation {
-    const invocation = this.unwinds ? runScope.getStore() : this.invocation;
+    const invocation = runScope.getStore();
     if (invocation instanceof Invocation && invocation.owner === this) return invocation;
     throw outsideHandler(this.served);
   }
 
   /** Deals with a handler whose run was discarded before it had ended. */
   async #release(handlerEnded: Promise<void>): Promise<void> {
-    const { monitor } = this.#settings;
-    if (!this.unwinds) {
-      monitor.onSuspendedRun();
-      return;
-    }
     const unwound = new Promise<void>((resolve) => {
       const timer = this.served.host.setTimer(maxUnwindWaitMs, resolve);
       void handlerEnded.then(() => {
@@ -174,32 +151,23 @@ export class CallSteps implements InvocationOwner {
         resolve();
       });
     });
-    monitor.track(unwound);
+    this.#settings.monitor.track(unwound);
     await unwound;
-  }
-
-  #reportStatus(): StatusReporter {
-    return (this.#status ??= new StatusReporter(this.served, () => this.#timeoutHint));
   }
 
   #newContext(journal: Journal): StepContext {
     const { served } = this;
-    const { monitor, stepRules } = this.#settings;
     return {
       served,
-      rules: stepRules,
       call: this.#call,
       journal,
       log: new StepLog(journal),
       cancellation: this.#cancellation,
-      toleratesMoves: this.unwinds,
-      status: this.#reportStatus(),
+      status: new StatusReporter(served),
       checks: this.checks,
       stopError: () => this.stopError,
-      errorClasses: monitor.errorClasses,
-      warnerOf: (step) => (text) => monitor.warnOfLoss(served.method, step, text),
       runFunction: (step, run) =>
-        this.#runFunction(step, () => stepRules.runFunction(served, step.name, run)),
+        this.#runFunction(step, () => enclosingStep.run({ served, name: step.name }, run)),
     };
   }
 

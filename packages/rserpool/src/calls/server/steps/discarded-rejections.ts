@@ -17,7 +17,7 @@ export interface RunScope {
   absorb(reason: unknown): boolean;
 }
 
-/** The run that the current code belongs to. It is set only with the option `unwind`. */
+/** The run that the current code belongs to. */
 export const runScope = new AsyncLocalStorage<RunScope>();
 
 /** These runtimes do not emit the event unless it has a listener. */

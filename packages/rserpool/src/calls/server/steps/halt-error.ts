@@ -1,18 +1,12 @@
 import { callFailures } from '@rserpool/call-engine';
-import { CallError } from '../../call-error.ts';
+import { CallError, resumeAdvice } from '../../call-error.ts';
 import { isPerhapsDone } from '../inner-errors.ts';
 import { ReconciliationRequired } from './reconciliation.ts';
-import type { StepContext } from './step-context.ts';
 
 const { reconciliationRequired, unfinished } = callFailures;
 
 /** The error that the caller gets when a run halts. */
-export function haltError(
-  { served: { method }, rules }: StepContext,
-  reason: string,
-  cause: unknown,
-  needsFix: boolean,
-): CallError {
+export function haltError(method: string, reason: string, cause: unknown, needsFix: boolean): CallError {
   if (cause instanceof ReconciliationRequired) {
     const message = `${method} needs reconciliation: ${reason}. Check which side effects its steps have had, and then abandon the call: in a session, use 'save({ abandon: true })'; without one, stop using its 'key'.`;
     return new CallError(reconciliationRequired, message, { data: { method, ...cause.details } });
@@ -20,7 +14,7 @@ export function haltError(
   // A call to another pool that cannot continue blocks this one too.
   if (cause instanceof CallError && cause.code === reconciliationRequired)
     return new CallError(reconciliationRequired, `${method}: ${reason}`, { data: cause.data, cause });
-  const message = `${method} is unfinished (${adviceFor(cause, needsFix, rules.resumeAdvice)}): ${reason}`;
+  const message = `${method} is unfinished (${adviceFor(cause, needsFix)}): ${reason}`;
   return new CallError(unfinished, message, { data: { method, ...causeData(cause) }, cause });
 }
 
@@ -30,7 +24,7 @@ function causeData(cause: unknown): { cause?: string } {
   return cause instanceof CallError ? { cause: cause.code } : {};
 }
 
-function adviceFor(cause: unknown, needsFix: boolean, resumeAdvice: string): string {
+function adviceFor(cause: unknown, needsFix: boolean): string {
   if (isPerhapsDone(cause)) return 'an inner call may have run, and repeating this call would run it again';
   return `${needsFix ? 'once the handler is fixed' : 'once the cause is resolved'}, ${resumeAdvice}`;
 }

@@ -12,7 +12,6 @@ import { Unwinder } from './unwinder.ts';
 /** What an invocation needs from its call. */
 export interface InvocationOwner {
   readonly served: ServedCall;
-  readonly unwinds: boolean;
   /** @param conflict what the handler has used that steps cannot be combined with @returns an error if the call can have no steps */
   openSteps(conflict: string | undefined): StepContext | Error;
 }
@@ -59,7 +58,7 @@ export class Invocation implements RunScope {
   start(handle: (invocation: Invocation) => Promise<unknown>): Promise<RunResult> {
     return new Promise((resolve) => {
       this.#onOver = resolve;
-      const handled = this.owner.unwinds ? runScope.run(this, handle, this) : handle(this);
+      const handled = runScope.run(this, handle, this);
       this.pendingHandler = handled.then(
         (value) => this.#onHandlerEnd({ value }),
         (thrown: unknown) => this.#onHandlerEnd({ thrown }),
@@ -121,7 +120,7 @@ export class Invocation implements RunScope {
     if (this.#phase === 'ended') throw outsideHandler(this.owner.served);
     if (this.#phase === 'discarded') return undefined;
     if (this.run !== undefined) return this.run;
-    if (this.owner.unwinds) this.#unwinder = new Unwinder(this.owner.served);
+    this.#unwinder = new Unwinder(this.owner.served);
     const context = this.owner.openSteps(this.#conflict);
     if (context instanceof Error) this.#finish({ type: 'halted', error: context });
     else {
@@ -132,7 +131,7 @@ export class Invocation implements RunScope {
     return this.run;
   }
 
-  /** In a discarded invocation, the result never settles, or rejects with the option `unwind`. */
+  /** In a discarded invocation, the result rejects. */
   #guard<T>(promise: Promise<T> = never(), step: string): Promise<T> {
     const guarded = this.#unwinder?.guard(promise, step) ?? promise;
     guarded.catch(() => undefined); // a handler may await a step later than it fails
@@ -142,7 +141,7 @@ export class Invocation implements RunScope {
   #onHandlerEnd(end: HandlerEnd): void {
     this.pendingHandler = undefined;
     if (!this.isRunning) {
-      if ('thrown' in end && this.owner.unwinds) this.absorb(end.thrown);
+      if ('thrown' in end) this.absorb(end.thrown);
     } else if (this.run === undefined) this.#finish({ type: 'ended', end });
     else this.run.onHandlerEnd(end);
   }

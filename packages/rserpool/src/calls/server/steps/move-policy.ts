@@ -17,9 +17,8 @@ export class MovePolicy {
   }
 
   get allowsMove(): boolean {
-    const { toleratesMoves, cancellation } = this.#context;
     // A move fires `call.signal`, which tells the handler that its caller has given up.
-    return toleratesMoves && !cancellation.isObserved && this.#outsideMs <= maxReplayMs;
+    return !this.#context.cancellation.isObserved && this.#outsideMs <= maxReplayMs;
   }
 
   onStepOpen(): void {

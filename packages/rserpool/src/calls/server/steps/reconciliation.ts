@@ -1,12 +1,8 @@
 // The cases in which continuing a call could double or contradict an effect. Only the application can resolve them.
 import type { ServedCall } from '@rserpool/call-engine';
-import { isCausedByDiscard } from './discarded-rejections.ts';
 import { stepKeyOf } from './running-step.ts';
 import type { StepDefinition } from './step-execution.ts';
 import type { StepLog } from './step-log.ts';
-
-/** How long Stripe remembers an idempotency key at least. */
-export const usualKeyTtlMs = 24 * 3_600_000;
 
 /** Halts a run with the code 'reconciliation-required'. */
 export class ReconciliationRequired extends Error {
@@ -25,27 +21,18 @@ export function checkKeyAge(
   { name, options }: StepDefinition,
   startedAtMs: number | undefined,
 ): void {
-  const warn = (text: string): void =>
-    served.host.log('warn', 'old step repeated', {
-      text,
-      method: served.method,
-      step: name,
-      key: stepKeyOf(served, name),
-    });
   if (startedAtMs === undefined) {
-    if ((options.keyTtlMs ?? Infinity) < Infinity)
-      warn("The step was started by rserpool 0.4, which recorded no time, so 'keyTtlMs' counts from now.");
+    if (options.keyTtlMs === Infinity) return;
+    const text = "The stored journal has no start time for the step, so 'keyTtlMs' counts from now.";
+    const key = stepKeyOf(served, name);
+    served.host.log('warn', 'old step repeated', { text, method: served.method, step: name, key });
     return;
   }
-  if (Date.now() - startedAtMs <= (options.keyTtlMs ?? usualKeyTtlMs)) return;
+  if (Date.now() - startedAtMs <= options.keyTtlMs) return;
   const startedAt = new Date(startedAtMs).toISOString();
-  if (options.keyTtlMs !== undefined)
-    throw new ReconciliationRequired(
-      `step '${name}' started at ${startedAt}, longer ago than its 'keyTtlMs', so repeating it could double its effect`,
-      { step: name, key: stepKeyOf(served, name), startedAt },
-    );
-  warn(
-    `The step first started at ${startedAt}, and its provider may have forgotten the idempotency key. Set the step's option 'keyTtlMs'.`,
+  throw new ReconciliationRequired(
+    `step '${name}' started at ${startedAt}, longer ago than its 'keyTtlMs', so repeating it could double its effect`,
+    { step: name, key: stepKeyOf(served, name), startedAt },
   );
 }
 
@@ -72,20 +59,4 @@ export function divergenceOf(log: StepLog, reached: ReadonlySet<string>): Reconc
     `an earlier run completed steps that this run has not reached (${steps.join(', ')}), and then threw. They may be compensations, such as a refund, so it is unsafe to continue`,
     { steps },
   );
-}
-
-/** Whether an exception of a handler is a programming error. An application's own subclass is thrown on purpose. */
-export function isBug(thrown: unknown, log: StepLog): boolean {
-  if (typeof thrown !== 'object' || thrown === null) return false;
-  // The handler has awaited a promise that it shares with another call, whose run was discarded.
-  if (isCausedByDiscard(thrown)) return true;
-  try {
-    // `structuredClone` rejects the placeholder of an unserialisable result without using its traps.
-    if (Reflect.get(thrown, 'name') === 'DataCloneError') return log.hasDroppedResult;
-    // By name, because Jest and `node:vm` have their own copies of these classes.
-    const { constructor }: { constructor: unknown } = thrown;
-    return typeof constructor === 'function' && ['TypeError', 'ReferenceError'].includes(constructor.name);
-  } catch {
-    return false; // a getter or a proxy has thrown
-  }
 }

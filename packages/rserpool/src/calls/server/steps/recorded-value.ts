@@ -1,93 +1,74 @@
-// How the result of a step is written to the journal. The first run gets the recorded copy too, so that no replay can differ from it.
-import { decodeText, isValueLimitError, textOfValue, withinLimit } from '@rserpool/call-engine';
-import { TransportError } from '@rserpool/core';
-import { CallError, messageOf } from '../../call-error.ts';
-import { asDiscardError } from './discarded-rejections.ts';
-import { canHavePlaceholder, signOfIncompleteWork } from './droppable-result.ts';
+// How the outcomes of steps are written to the journal, and read from it. The first run gets the recorded copy too, so that no replay can
+// differ from it.
+import { decodeText, textOfValue, withinLimit } from '@rserpool/call-engine';
+import { CallError, matchesSubclass, messageOf } from '../../call-error.ts';
 import type { EncodedOutcome } from './step-log.ts';
+import { restoreShape } from './stored-error-classes.ts';
+import type { ReplayChecks, StoredErrorShape } from './stored-error-classes.ts';
+import { placeholderOf } from './stored-placeholders.ts';
 
-/** Reports something that the recorded copy of an outcome lacks. */
-export type WarnOfLoss = (text: string) => void;
+interface ErrorRecord {
+  readonly code: string;
+  readonly message: string;
+  readonly data: unknown;
+}
 
-/** @throws TransportError if the value cannot be serialised, or is too large */
-export function serialise(value: unknown, what: string, warn: WarnOfLoss): string {
-  const lostClasses: string[] = [];
-  const text = textOfValue(value, what, (name) => {
-    if (!lostClasses.includes(name)) lostClasses.push(name);
-  });
-  withinLimit(text, what);
-  for (const name of lostClasses)
-    warn(
-      `An instance of ${name} is recorded as plain data, or as its toJSON(), so the handler gets it without its class, and may miss some of its properties. Convert it inside the step.`,
-    );
+const standardProperties = new Set<string | symbol>(['name', 'code', 'message', 'data', 'stack', 'cause']);
+
+/** @throws TransportError unless the value is plain data that fits into a message */
+export function plainTextOf(value: unknown, name: string): string {
+  const text = textOfValue(value, name, 'reject');
+  withinLimit(text, name);
   return text;
 }
 
-interface DroppedResult {
-  readonly reason: string;
-  /** `Array.isArray` uses no trap of a proxy, so the placeholder of an array must be an array. */
-  readonly isArray: boolean;
+/** @throws Error if a replay could not rebuild the error */
+export function encodeError(error: CallError): EncodedOutcome {
+  const rejection = rejectionOfStepError(error);
+  if (rejection !== undefined)
+    throw new TypeError(`its error cannot be recorded, because ${rejection}`, { cause: error });
+  const record: ErrorRecord = { code: error.code, message: error.message, data: error.data };
+  return { kind: 'error', text: plainTextOf(record, 'error') };
 }
 
-/**
- * An object that cannot be serialised is dropped, so that its step counts as a success and does not run again.
- * @throws TransportError if the value shows that the step's work is not done, or if no placeholder can replace it
- */
-export function encodeResult(value: unknown, warn: WarnOfLoss): EncodedOutcome {
+/** @returns the result of a step, or a part of a source @throws CallError the recorded one */
+export function decodeOutcome(name: string, { kind, text }: EncodedOutcome, checks: ReplayChecks): unknown {
+  if (kind === 'unserialisable') return placeholderOf(name, text, checks.onMisuse);
+  if (kind !== 'error') return decodeText(text);
+  const record = decodeText(text) as ErrorRecord & StoredErrorShape;
+  const error = new CallError(record.code, record.message, { data: record.data });
+  restoreShape(error, record, checks);
+  throw error;
+}
+
+/** Why the `data` of an error can be neither sent nor recorded. @returns undefined for plain data */
+export function rejectionOfErrorData(data: unknown): string | undefined {
   try {
-    return { kind: 'value', text: serialise(value, 'value', warn) };
+    plainTextOf(data, 'error.data');
+    return undefined;
   } catch (thrown) {
-    // A placeholder that depended on the size would first appear in production.
-    if (isValueLimitError(thrown) || !canHavePlaceholder(value)) throw thrown;
-    const sign = signOfIncompleteWork(value);
-    if (sign !== undefined)
-      throw new TransportError(
-        'invalid-argument',
-        `${messageOf(thrown)}. The step counts as failed, because its result has ${sign}.`,
-      );
-    const dropped: DroppedResult = {
-      reason: messageOf(thrown).slice(0, 1_000),
-      isArray: Array.isArray(value),
-    };
-    warn(
-      `The step is recorded as a success without its result: ${dropped.reason}. Return plain data, such as an id, or nothing.`,
-    );
-    return { kind: 'unserialisable', text: JSON.stringify(dropped) };
+    return messageOf(thrown);
   }
 }
 
-/** For a result that was dropped, this is a placeholder that can be awaited and ignored. Any other use calls `onMisuse`, and throws. */
-export function decodeResult(
-  name: string,
-  { kind, text }: EncodedOutcome,
-  onMisuse: (message: string) => void,
-): unknown {
-  if (kind !== 'unserialisable') return decodeText(text);
-  const { reason, isArray } = JSON.parse(text) as DroppedResult;
-  const fail = (): never => {
-    const message = `step '${name}': ${reason}. Change the step to return plain data, such as an id, or use 'call.stream' for a stream. In this call it has succeeded and will not run again, so the handler must ignore its result, or the call must be abandoned with 'save({ abandon: true })'.`;
-    onMisuse(message);
-    throw asDiscardError(new TransportError('invalid-argument', message));
-  };
-  // `console.log` prints the target without using the traps.
-  const target = Object.assign(isArray ? [] : {}, { unserialisableResultOfStep: name });
-  return new Proxy(target, {
-    get: (_, property) => (property === 'then' ? undefined : fail()),
-    set: fail,
-    has: fail,
-    ownKeys: fail,
-    getOwnPropertyDescriptor: fail,
-    getPrototypeOf: fail,
-  });
+/** A replay rebuilds an error from its `code`, `message` and `data`, so the handler must not be able to rely on anything else. */
+function rejectionOfStepError(error: CallError): string | undefined {
+  const { code, name }: { code: unknown; name: unknown } = error;
+  const advice = "Throw 'new CallError(code, message, { data })', and tell errors apart by 'error.code'.";
+  if (isSubclassInstance(error)) return `${error.constructor.name} is a subclass of CallError. ${advice}`;
+  if (Object.hasOwn(error, matchesSubclass))
+    return `it has a class or fields from a stored journal. ${advice}`;
+  if (typeof code !== 'string') return `its code is no string. ${advice}`;
+  const extra =
+    name === 'CallError'
+      ? Reflect.ownKeys({ ...(error as object) }).find((key) => !standardProperties.has(key))
+      : 'name';
+  if (extra !== undefined) return `it has its own property '${String(extra)}'. ${advice}`;
+  return rejectionOfErrorData(error.data);
 }
 
-/** Makes a placeholder in a handler's exception report its misuse, by reading what the reply will read once the call is finished. */
-export function detectPlaceholders(thrown: unknown): void {
-  try {
-    messageOf(thrown);
-    CallError.mayBeDone(thrown);
-    if (thrown instanceof CallError) textOfValue(thrown.data, 'data');
-  } catch {
-    // Other data that cannot be serialised is reported when the error is sent.
-  }
+/** The error may belong to another copy of this package, so its prototype cannot be compared with ours. */
+function isSubclassInstance(error: CallError): boolean {
+  const prototype = Reflect.getPrototypeOf(error);
+  return prototype !== null && Reflect.getPrototypeOf(prototype) instanceof CallError;
 }

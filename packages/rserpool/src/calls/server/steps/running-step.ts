@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { decodeText, sortedForm, stepKeyMark, textOfValue } from '@rserpool/call-engine';
-import type { EncodedValue, KeyOrder, ServedCall } from '@rserpool/call-engine';
+import type { EncodedValue, ServedCall } from '@rserpool/call-engine';
 import { Cancellation } from '../cancellation.ts';
 import type { ParentCall } from '../../parent-call.ts';
 import { digest } from '../state-keys.ts';
@@ -86,11 +86,7 @@ export class RunningStep implements ParentCall {
   }
 
   /** All calls of one method would get the same key, so a second one is allowed only as the retry of a failed one. */
-  keyOfInner(pool: string, method: string, input: EncodedValue, hasOwnKey?: boolean): string {
-    if (hasOwnKey === undefined)
-      throw new TypeError(
-        "'{ parent: step }' needs a client of rserpool 0.4 or later. Upgrade the package that makes the inner call.",
-      );
+  keyOfInner(pool: string, method: string, input: EncodedValue, hasOwnKey: boolean): string {
     if (hasOwnKey) return this.key;
     const calls = (this.#innerCalls ??= new Map<string, InnerCall>());
     const target = JSON.stringify([pool, method]);
@@ -110,10 +106,12 @@ export class RunningStep implements ParentCall {
     if (call !== undefined) call.state = hasSucceeded ? 'succeeded' : 'failed';
   }
 
-  innerOrder(): KeyOrder {
+  /** A client of 0.8.0 in the same process asks for this. Without an answer, it would derive another idempotency key. */
+  innerOrder(): 'sorted' {
     return 'sorted';
   }
 
+  /** Such a client calls this too. */
   countInner(): void {
     // A call with steps always counts as one with effects.
   }

@@ -11,7 +11,6 @@ const reportDelayMs = 100;
  */
 export class StatusReporter {
   readonly #served: ServedCall;
-  readonly #textOutsideSteps: () => string | undefined;
   /** Oldest first. */
   readonly #runningSteps = new Set<StepDefinition>();
   /** Whoever currently keeps the default timeout from firing. */
@@ -19,9 +18,8 @@ export class StatusReporter {
   #sent: CallStatus = { holdsTimeout: false };
   #timer: Timer | undefined;
 
-  constructor(served: ServedCall, textOutsideSteps: () => string | undefined) {
+  constructor(served: ServedCall) {
     this.#served = served;
-    this.#textOutsideSteps = textOutsideSteps;
     this.#update();
   }
 
@@ -70,7 +68,7 @@ export class StatusReporter {
     const { runningStep } = this;
     const text =
       runningStep === undefined
-        ? this.#textOutsideSteps()
+        ? undefined
         : `Step '${runningStep}' was still running. To allow it more time, raise 'timeoutMs' of the ${this.#served.remainingMs < Infinity ? 'call' : 'step'}.`;
     const holdsTimeout = this.#holds.size > 0;
     if (text === this.#sent.text && holdsTimeout === this.#sent.holdsTimeout) return;

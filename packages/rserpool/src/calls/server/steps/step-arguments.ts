@@ -1,11 +1,21 @@
-import { check, checkOptions, integer, milliseconds, warnOnce } from '@rserpool/pool/internal';
+import { AsyncLocalStorage } from 'node:async_hooks';
+import type { ServedCall } from '@rserpool/call-engine';
+import { check, checkExactOptions, integer, milliseconds } from '@rserpool/pool/internal';
 import type { Checks } from '@rserpool/pool/internal';
 import type { StepOptions } from './step-types.ts';
 
 /** With the largest value, such a name still fits into a message. */
 const maxNameLength = 500;
 
-export const stepOptionChecks: Checks<StepOptions> = {
+/** How long Stripe remembers an idempotency key at least. */
+const defaultKeyTtlMs = 24 * 3_600_000;
+
+export type CheckedStepOptions = StepOptions & { readonly keyTtlMs: number };
+
+/** The step whose function has started the running code. */
+export const enclosingStep = new AsyncLocalStorage<{ readonly served: ServedCall; readonly name: string }>();
+
+const stepOptionChecks: Checks<StepOptions> = {
   retries: integer(0),
   retryDelayMs: check(
     'a finite number of milliseconds',
@@ -16,18 +26,24 @@ export const stepOptionChecks: Checks<StepOptions> = {
 };
 
 /** Checks the arguments of `call.step` or `call.stream`. @returns a copy of the options @throws Error that names the mistake */
-export function checkStepArguments(name: unknown, action: unknown, options: unknown): StepOptions {
+export function checkStepArguments(
+  served: ServedCall,
+  name: unknown,
+  action: unknown,
+  options: unknown,
+): CheckedStepOptions {
   if (typeof name === 'string' && action instanceof Promise)
     throw new TypeError(
       `step '${name}' got a promise instead of a function, so its work has started outside of the step. Pass '() => work()' instead of 'work()'.`,
     );
   if (typeof name !== 'string' || name.length > maxNameLength || typeof action !== 'function')
     throw new TypeError(`a step takes a name of up to ${maxNameLength} characters, and a function`);
-  if (options === undefined || options === null) return {};
-  if (typeof options !== 'object' || Array.isArray(options)) {
-    // Release 0.4 ignored a third argument, so this must not fail the call.
-    warnOnce('the third argument of a step is ignored, because it is not an object of options', 'Warning');
-    return {};
-  }
-  return checkOptions<StepOptions>('a step', options, stepOptionChecks, [], `step '${name}': `);
+  const owner = `step '${name}'`;
+  const outer = enclosingStep.getStore();
+  if (outer?.served === served)
+    throw new TypeError(
+      `${owner} starts inside the function of step '${outer.name}', which a replay skips. Group steps with an ordinary function instead.`,
+    );
+  const checked = checkExactOptions<StepOptions>(owner, options ?? {}, stepOptionChecks, [], `${owner}: `);
+  return { ...checked, keyTtlMs: checked.keyTtlMs ?? defaultKeyTtlMs };
 }

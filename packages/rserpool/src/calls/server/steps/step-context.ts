@@ -1,32 +1,24 @@
 import type { Journal, ServedCall } from '@rserpool/call-engine';
 import type { Cancellation } from '../cancellation.ts';
-import type { WarnOfLoss } from './recorded-value.ts';
 import type { CallFacts } from './running-step.ts';
 import type { StatusReporter } from './status-reporter.ts';
 import type { StepDefinition } from './step-execution.ts';
 import type { StepLog } from './step-log.ts';
-import type { StepRules } from './step-rules.ts';
 import type { TestChecks } from './test-checks.ts';
-import type { KnownErrorClasses } from './known-error-classes.ts';
 
 /** What all runs of one call with steps share at one server. */
 export interface StepContext {
   readonly served: ServedCall;
-  readonly rules: StepRules;
   readonly call: CallFacts;
   readonly journal: Journal;
   readonly log: StepLog;
-  readonly errorClasses: KnownErrorClasses;
   /** The cancellation of the whole call. */
   readonly cancellation: Cancellation;
-  /** Requires `unwind`. Without it, each discarded run would keep its locks and connections forever. */
-  readonly toleratesMoves: boolean;
   readonly status: StatusReporter;
   /** Defined only under `testPool`. */
   readonly checks: TestChecks | undefined;
   /** The error that ends a loop over a source when the reader has left. */
   stopError(): Error;
-  warnerOf(step: string): WarnOfLoss;
   /** Runs one attempt of a step's function, through the tracing hook if there is one. */
   runFunction(step: StepDefinition, run: () => Promise<unknown>): Promise<unknown>;
 }

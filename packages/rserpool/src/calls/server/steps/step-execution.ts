@@ -4,7 +4,7 @@ import { deferred } from '@rserpool/pool/internal';
 import { messageOf } from '../../call-error.ts';
 import { isPerhapsDone, isTerminalError } from '../inner-errors.ts';
 import type { RunningStep } from './running-step.ts';
-import type { StepOptions } from './step-types.ts';
+import type { CheckedStepOptions } from './step-arguments.ts';
 
 const defaultRetryDelayMs = 250;
 const maxRetryDelayMs = 10_000;
@@ -15,7 +15,7 @@ export type StepKind = 'step' | 'source';
 export interface StepDefinition {
   readonly kind: StepKind;
   readonly name: string;
-  readonly options: StepOptions;
+  readonly options: CheckedStepOptions;
 }
 
 /** What an execution needs from its run. */

@@ -1,10 +1,11 @@
 import { textOfValue } from '@rserpool/call-engine';
 import { redactCredentials } from '@rserpool/core';
 import { deferred, formatThrown } from '@rserpool/pool/internal';
-import { CallError, messageOf } from '../../call-error.ts';
+import { messageOf } from '../../call-error.ts';
 import { isTerminalError } from '../inner-errors.ts';
 import type { MovePolicy } from './move-policy.ts';
 import { ReconciliationRequired, checkKeyAge } from './reconciliation.ts';
+import { encodeError, plainTextOf } from './recorded-value.ts';
 import { RunningStep } from './running-step.ts';
 import type { Source } from './running-step.ts';
 import type { StepContext } from './step-context.ts';
@@ -84,7 +85,7 @@ export class StepExecutor {
       const { signal } = step;
       for await (const part of step.newParts(source)) {
         if (signal.aborted) break;
-        const text = this.#context.rules.encodePart(part, this.#context.warnerOf(name));
+        const text = plainTextOf(part, 'part');
         const demanded = execution.pause();
         if (!step.hasReadParts) this.#context.checks?.onRepeatingSource(name);
         this.#run.onOutcome(name, { kind: 'part', text });
@@ -136,7 +137,7 @@ export class StepExecutor {
     status.onStepStart(definition);
     try {
       const outcome = await this.#outcomeOf(execution, action);
-      if (outcome !== undefined) this.#record(definition.name, outcome);
+      if (outcome !== undefined) this.#run.onOutcome(definition.name, outcome);
     } catch (thrown) {
       await this.#onFailure(definition, thrown);
     }
@@ -167,28 +168,17 @@ export class StepExecutor {
   async #outcomeOf(
     execution: StepExecution,
     action: (step: RunningStep) => Promise<unknown>,
-  ): Promise<EncodedOutcome | CallError | undefined> {
+  ): Promise<EncodedOutcome | undefined> {
     const { definition } = execution;
-    const warn = this.#context.warnerOf(definition.name);
     try {
       const value = await execution.run((step) => this.#context.runFunction(definition, () => action(step)));
       if (!this.#isOutcomeValid(execution)) return undefined;
-      return definition.kind === 'step' ? this.#context.rules.encodeResult(value, warn) : endOfSource;
+      return definition.kind === 'step' ? { kind: 'value', text: plainTextOf(value, 'result') } : endOfSource;
     } catch (thrown) {
       if (!this.#isOutcomeValid(execution)) return undefined;
       if (!isTerminalError(thrown)) throw thrown;
-      return thrown;
+      return encodeError(thrown);
     }
-  }
-
-  /** An error is encoded only now, so that its size limit counts other steps that have failed at the same time. */
-  #record(name: string, outcome: EncodedOutcome | CallError): void {
-    const { log, errorClasses, rules } = this.#context;
-    const encoded =
-      outcome instanceof CallError
-        ? rules.encodeError(outcome, log.errorChars, errorClasses, this.#context.warnerOf(name))
-        : outcome;
-    this.#run.onOutcome(name, encoded);
   }
 
   /** A function that has noticed its cancellation may return early, or turn the abort into a CallError. */

@@ -2,12 +2,10 @@
 import { decodeText, textOfValue } from '@rserpool/call-engine';
 import type { Departure, Journal } from '@rserpool/call-engine';
 
-/** A step has one `value`, `unserialisable` or `error`. A source has `part`s, and then its `end` or an `error`. */
+/** A step has one `value` or `error`, or in a stored journal `unserialisable`. A source has `part`s, and then its `end` or an `error`. */
 export interface EncodedOutcome {
   readonly kind: 'value' | 'unserialisable' | 'error' | 'part' | 'end';
   readonly text: string;
-  /** The original of an `error`. It is not in the journal, so only the run in which the step failed has it. */
-  readonly thrown?: object | undefined;
 }
 
 export interface Outcome extends EncodedOutcome {
@@ -28,11 +26,11 @@ export interface StopPoint {
 
 /**
  * A fact about the call. `retried`: its caller has made it again. `diverged`: it has returned without some of its started steps.
- * `ambiguous INDEX NAME`: the error at that index was tested against another class of the same name.
+ * `ambiguous INDEX NAME`: in a stored journal, the error at that index was tested against another class of the same name.
  */
 type Mark = 'retried' | 'diverged' | `ambiguous ${number} ${string}`;
 
-/** Reads and writes the entries of one journal. Entries that release 0.4 must ignore have the name `null`, which no step can have. */
+/** Reads and writes the entries of one journal. Entries that are no outcome can have the name `null`, which no step can have. */
 export class StepLog {
   readonly #journal: Journal;
   readonly #outcomes = new Map<string, Outcome[]>();
@@ -45,7 +43,6 @@ export class StepLog {
   /** The last step that was reached: the items before it, and its index. */
   #furthest: StopPoint = { items: 0, index: 0 };
   #stop: StopPoint | undefined;
-  #errorChars = 0;
 
   constructor(journal: Journal) {
     this.#journal = journal;
@@ -60,11 +57,6 @@ export class StepLog {
     return this.#stop;
   }
 
-  /** The total length of the recorded errors. */
-  get errorChars(): number {
-    return this.#errorChars;
-  }
-
   /** The steps that may have started. Sources run ahead of the reader, so they count only until the reader leaves. */
   get startedSteps(): string[] {
     const names = [...this.#reached];
@@ -73,7 +65,7 @@ export class StepLog {
     return names;
   }
 
-  /** A step's result could not be serialised, so the handler gets a placeholder. */
+  /** The stored journal lacks a step's result, so the handler gets a placeholder. */
   get hasDroppedResult(): boolean {
     return this.startedSteps.some((name) => this.outcomesOf(name)[0]?.kind === 'unserialisable');
   }
@@ -91,7 +83,7 @@ export class StepLog {
     return this.#startTimesMs.has(name) || this.#reached.has(name) || this.#outcomes.has(name);
   }
 
-  /** @returns undefined for a step that has not started, or that release 0.4 has started */
+  /** @returns undefined for a step that has not started, or whose stored journal has no start times */
   startedAtMs(name: string): number | undefined {
     return this.#startTimesMs.get(name);
   }
@@ -108,8 +100,8 @@ export class StepLog {
     if (!this.hasMark(mark)) this.#append('mark', null, JSON.stringify(mark));
   }
 
-  record(name: string, { kind, text, thrown }: EncodedOutcome): Outcome {
-    return { kind, text, thrown, index: this.#append(kind, name, text) };
+  record(name: string, { kind, text }: EncodedOutcome): Outcome {
+    return { kind, text, index: this.#append(kind, name, text) };
   }
 
   onReached(name: string, items: number): void {
@@ -146,7 +138,6 @@ export class StepLog {
       if (Number(text) >= this.#furthest.items) this.#furthest = { items: Number(text), index };
     } else {
       const outcome = { kind: kind as Outcome['kind'], text, index };
-      if (kind === 'error') this.#errorChars += text.length;
       const earlier = this.#outcomes.get(name);
       if (earlier === undefined) this.#outcomes.set(name, [outcome]);
       else earlier.push(outcome);

@@ -3,19 +3,21 @@ import type { Timer } from '@rserpool/core';
 import { never } from '@rserpool/pool/internal';
 import { nextTick } from '@rserpool/transport';
 import { messageOf } from '../../call-error.ts';
+import { isTerminalError } from '../inner-errors.ts';
 import { haltError } from './halt-error.ts';
 import type { MovePolicy } from './move-policy.ts';
 import { divergenceOf, requireCompensations } from './reconciliation.ts';
-import { decodeError } from './decode-error.ts';
-import { decodeResult, detectPlaceholders } from './recorded-value.ts';
+import { decodeOutcome, rejectionOfErrorData } from './recorded-value.ts';
 import { ReplayQueue } from './replay-queue.ts';
 import type { Source } from './running-step.ts';
+import { checkStepArguments } from './step-arguments.ts';
 import type { HandlerEnd, RunResult, StepContext } from './step-context.ts';
 import type { StepDefinition, StepExecution, StepKind } from './step-execution.ts';
 import { StepExecutor } from './step-executor.ts';
 import type { ExecutorOwner } from './step-executor.ts';
 import type { EncodedOutcome, Outcome } from './step-log.ts';
 import type { Step, StepOptions } from './step-types.ts';
+import { detectPlaceholders } from './stored-placeholders.ts';
 import { StreamCursor } from './stream-cursor.ts';
 
 /** How long the caller's error is delayed for parallel steps without `timeoutMs`, so that they need not run again. */
@@ -196,7 +198,7 @@ export class StepRun implements ExecutorOwner {
   halt(reason: string, cause?: unknown, { needsFix = cause === undefined } = {}): void {
     const phase = this.#phase;
     if (phase.name === 'over' || (phase.name === 'stopping' && phase.result.type === 'halted')) return;
-    this.#stop({ type: 'halted', error: haltError(this.#context, reason, cause, needsFix) });
+    this.#stop({ type: 'halted', error: haltError(this.#context.served.method, reason, cause, needsFix) });
     for (const step of this.executor.active('step')) step.stopRetrying();
   }
 
@@ -252,7 +254,7 @@ export class StepRun implements ExecutorOwner {
 
   /** Decides whether the handler's end finishes the call. A call that stays unfinished keeps its journal and its idempotency keys. */
   #conclude(end: HandlerEnd): void {
-    const { journal, log, checks, rules } = this.#context;
+    const { journal, log, checks } = this.#context;
     // A handler that rejects its caller before the first step has not continued anything.
     if (this.#names.size === 0 && 'thrown' in end) return this.#finish({ type: 'ended', end });
     const replay = checks?.requestReplay();
@@ -265,8 +267,7 @@ export class StepRun implements ExecutorOwner {
     if ('value' in end) {
       if (skipped.length > 0) log.mark('diverged');
       journal.outcome = 'returned';
-    } else if (!rules.finishesCall(end.thrown, log) || skipped.length > 0)
-      requireCompensations(log, [...this.#names]);
+    } else if (!finishesCall(end.thrown) || skipped.length > 0) requireCompensations(log, [...this.#names]);
     else journal.outcome = 'threw';
     this.#finish({ type: 'ended', end });
   }
@@ -330,7 +331,7 @@ export class StepRun implements ExecutorOwner {
   ): StepDefinition | undefined {
     let options;
     try {
-      options = this.#context.rules.checkArguments(this.#context.served, name, action, given);
+      options = checkStepArguments(this.#context.served, name, action, given);
     } catch (thrown) {
       this.halt(messageOf(thrown));
       return undefined;
@@ -369,18 +370,9 @@ export class StepRun implements ExecutorOwner {
       this.#hasUsedPlaceholder = true;
       this.halt(message);
     };
-    if (outcome.kind !== 'error') return decodeResult(name, outcome, onMisuse);
-    const { log } = this.#context;
-    throw decodeError(outcome, {
-      warn: this.#context.warnerOf(name),
+    return decodeOutcome(name, outcome, {
       onMisuse,
-      knownClasses: this.#context.errorClasses,
-      ambiguousNames: {
-        has: (className) => log.hasMark(`ambiguous ${outcome.index} ${className}`),
-        add: (className) => {
-          if (this.startsSteps) log.mark(`ambiguous ${outcome.index} ${className}`);
-        },
-      },
+      isAmbiguous: (className) => this.#context.log.hasMark(`ambiguous ${outcome.index} ${className}`),
     });
   }
 
@@ -401,6 +393,11 @@ export class StepRun implements ExecutorOwner {
     const difference = this.#context.checks?.compare(label, value);
     if (difference !== undefined) this.halt(difference);
   }
+}
+
+/** Only the application's own CallError finishes a call, and only if its caller can get it. */
+function finishesCall(thrown: unknown): boolean {
+  return isTerminalError(thrown) && rejectionOfErrorData(thrown.data) === undefined;
 }
 
 const outcomeKinds: Record<StepKind, readonly Outcome['kind'][]> = {

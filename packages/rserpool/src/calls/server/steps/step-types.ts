@@ -1,17 +1,5 @@
 import type { Call } from '../../call-types.ts';
 
-type SharedName = 'pool' | 'method' | 'attempt' | 'meta';
-/**
- * Released programs read the option `parent` as a Call, so a step has to pass for one. It lacks what an application has declared for its
- * Calls.
- */
-type AsParent = Pick<Call, SharedName> & {
-  readonly [
-    K in keyof Call as object extends Pick<Call, K> ? never : Exclude<K, SharedName | OwnName>
-  ]: never;
-};
-type OwnName = 'name' | 'key' | 'signal' | 'parts';
-
 /**
  * The argument of a step's function. Pass it as `{ parent: step }` in a call to another pool. That call then has the same idempotency
  * key in every run, even if its input differs.
@@ -26,7 +14,7 @@ type OwnName = 'name' | 'key' | 'signal' | 'parts';
  * };
  * ```
  */
-export interface Step extends AsParent {
+export interface Step extends Pick<Call, 'pool' | 'method' | 'attempt' | 'meta'> {
   /** The step's name. */
   readonly name: string;
   /** The idempotency key for what the step does. It depends only on the call and on the step's name. */
@@ -75,7 +63,7 @@ export interface StepOptions {
   readonly timeoutMs?: number | undefined;
   /**
    * How long the provider remembers an idempotency key. A step that first started longer ago is not repeated, and the call fails with
-   * 'reconciliation-required'. `Infinity` always repeats it. Default: 24 hours; the deprecated entry points then only warn.
+   * 'reconciliation-required'. `Infinity` always repeats it. Default: 24 hours.
    */
   readonly keyTtlMs?: number | undefined;
 }

@@ -16,7 +16,7 @@ interface Waiter {
 }
 
 /**
- * Implements the option `unwind` for one run: once the run is over, every promise that the handler has got from it rejects.
+ * Unwinds one run: once it is over, every promise that the handler has got from it rejects, so that `finally` blocks release what they hold.
  *
  * Later steps reject too, because each task in a limiter's queue must fail before the next one gets its slot. They do so in rounds with a
  * timer in between, so a retry loop cannot block the event loop.

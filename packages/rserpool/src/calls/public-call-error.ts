@@ -1,4 +1,5 @@
-import { CallError as SharedCallError } from '../calls/call-error.ts';
+// CallError as the entry points export it: the same class, with a type that cannot be extended.
+import { CallError as SharedCallError } from './call-error.ts';
 
 /** The error of a failed call, with its `code`, `message`, `data` and `done`. */
 export type CallError = SharedCallError;
@@ -28,7 +29,7 @@ export type CallErrorHasNoSubclasses_UseCodeAndData =
  * ```
  */
 export const CallError: {
-  /** The same as in the entry point `rserpool`, so `instanceof` works with both. */
+  /** All entry points share it, so `instanceof` works with each. */
   readonly prototype: SharedCallError;
   /** Creates an error for a handler or a step to throw. */
   new (...args: ConstructorParameters<typeof SharedCallError>): CallErrorHasNoSubclasses_UseCodeAndData;

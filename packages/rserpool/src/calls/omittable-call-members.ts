@@ -1,35 +1,10 @@
-// Unit tests of 0.1 make a Call or a Pool by hand, without the members that 0.2 has added. Programs of 0.2 use those members without a check.
-// TypeScript has no modifier for "always there, but may be left out", so this file builds one from two rules of the compiler.
-import type { StepFunction, StreamFunction } from '../calls/server/steps/step-types.ts';
-
-// First rule: when functions with overloads are compared, their type parameters count as `any`. In a call, `Called` is true.
-/** @internal */
-export type AnyIfCompared<Called, T> = Called extends true ? T : Called;
-/** @internal */
-export type UnknownIfCompared<Called, T> = Called extends true ? T : unknown;
-
-/** A method that returns the promise of a stream. Callers may also iterate at once, but one that is made by hand need not allow that. @internal */
-export interface PromisedStream<Args extends unknown[], Stream> {
-  <Called extends true = true>(...args: Args): AnyIfCompared<Called, Promise<Stream> & Items<Stream>>;
-  <Called extends true = true>(...args: Args): Promise<Stream> & UnknownIfCompared<Called, Items<Stream>>;
-}
-type Items<Stream> = AsyncIterable<Stream extends AsyncIterable<infer Item> ? Item : never>;
-
-/** These types have no names, so that an application's declaration files can spell them out. @internal */
-export interface WidenedOptions {
-  /** May be async, but released programs that read the option take its result for a number. */
-  load: {
-    <Called extends true = true>(): Called extends true ? number : Called;
-    // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the first rule needs it
-    <Called extends true = true>(): Called extends true ? number : Promise<number>;
-  };
-}
-
-// Second rule: a member that is declared twice has the type of its first declaration, and may be left out if the second one says so. The
-// directives stand in pinned comments, which reach the declaration files but not the reference of the API.
+// The members of `Call` that a handler uses without a check, but that a mock may leave out. TypeScript has no modifier for that, so each is
+// declared twice: a member has the type of its first declaration, and may be left out if the second one says so. The directives stand in
+// pinned comments, which reach the declaration files but not the reference of the API.
+import type { StepFunction, StreamFunction } from './server/steps/step-types.ts';
 
 /** Members of `Call` that handlers always get, but that a mock in a unit test may omit. */
-export interface LaterCallMembers<Context> {
+export interface OmittableCallMembers<Context> {
   /**
    * The handler's dependencies, such as a database pool, from the option `context` of `serve` or `handler`. They are not session state.
    * @example
@@ -72,35 +47,6 @@ export interface LaterCallMembers<Context> {
    * @ts-expect-error declared twice */
   readonly received: number;
   /**
-   * Commits the session state so far, with the number of items that a stream has yielded. After a failover, the handler starts at its
-   * first line with that state; local variables are not saved. A call that fails keeps its checkpoints.
-   *
-   * @deprecated Use `call.step`. Checkpoints exist only in the entry point `rserpool`, without `strict`.
-   * @throws TypeError in `rserpool/rpc`, with `strict`, or in a call with steps or an upload
-   * @throws AbortError after committing, if the caller has aborted the call or timed out
-   * @example
-   * ```ts
-   * import type { Call } from 'rserpool/rpc';
-   *
-   * declare function convert(file: string): Promise<void>;
-   *
-   * export class Batch {
-   *   pending: string[] = [];
-   *
-   *   async convertAll(_: undefined, call: Call) {
-   *     for (const file of [...this.pending]) {
-   *       await convert(file);
-   *       this.pending.shift();
-   *       await call.checkpoint();
-   *     }
-   *   }
-   * }
-   * ```
-   */
-  /*!
-   * @ts-expect-error declared twice */
-  readonly checkpoint: () => Promise<void>;
-  /**
    * Runs a function as a durable step, and records its result in the call's journal, which the caller holds. After a failover, the
    * handler is replayed from its first line, and recorded steps return their results without running again.
    *
@@ -141,7 +87,7 @@ export interface LaterCallMembers<Context> {
    */
   /*!
    * @ts-expect-error declared twice */
-  readonly step: Replaceable<this, StepFunction>;
+  readonly step: Defined<StepFunction>;
   /**
    * Runs a step that yields many values, called parts, and records each in the call's journal. The rules of `call.step` apply.
    *
@@ -163,12 +109,14 @@ export interface LaterCallMembers<Context> {
    */
   /*!
    * @ts-expect-error declared twice */
-  readonly stream: Replaceable<this, StreamFunction>;
+  readonly stream: Defined<StreamFunction>;
   /** The caller's name from its TLS certificate; undefined without mutual TLS. Behind a gateway, this is the gateway's name. */
   readonly identity?: string | undefined;
+  /** A mock may have it, but it cannot be called: record progress with `call.step`. @internal */
+  readonly checkpoint?: unknown;
 }
 
-export interface LaterCallMembers<Context> {
+export interface OmittableCallMembers<Context> {
   /*!
    * @ts-expect-error declared twice */
   readonly context?: Context;
@@ -180,30 +128,17 @@ export interface LaterCallMembers<Context> {
   readonly received?: number;
   /*!
    * @ts-expect-error declared twice */
-  readonly checkpoint?: () => Promise<void>;
+  readonly step?: Defined<StepFunction>;
   /*!
    * @ts-expect-error declared twice */
-  readonly step?: Replaceable<this, StepFunction>;
-  /*!
-   * @ts-expect-error declared twice */
-  readonly stream?: Replaceable<this, StreamFunction>;
+  readonly stream?: Defined<StreamFunction>;
 }
 
-/* eslint-disable @typescript-eslint/no-explicit-any, @typescript-eslint/no-invalid-void-type -- as the comments say */
-/**
- * F, but `interface Mine extends Call` may give the member another type. That is checked with a generic `this`, for which the compiler
- * ignores a branch that is `any`.
- */
-type Replaceable<This, F> = { generic: any; [known: number]: Defined<F> }[[This] extends [object]
-  ? any
-  : 'generic'];
-/**
- * F, also in `Pick<Call, 'step'>`: a mapped type adds no `undefined` to a type that mentions `void`. The other types allow `call as Mine`.
- */
+/** F, also in `Pick<Call, 'step'>`: a mapped type adds no `undefined` to a type that mentions `void`. The other types allow `call as Mine`. */
+// eslint-disable-next-line @typescript-eslint/no-invalid-void-type -- as the comment says
 type Defined<F> = F | (F & (void | number | string | boolean));
-/* eslint-enable @typescript-eslint/no-explicit-any, @typescript-eslint/no-invalid-void-type */
 
-/** Only programs since 0.2 name a context. Their Call requires it, so that `Pick` and other mapped types do too. */
+/** A Call with a typed context requires it, so that `Pick` and other mapped types do too. */
 export type NamedContext<Context> = unknown extends Context
   ? object
   : {

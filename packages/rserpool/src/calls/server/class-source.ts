@@ -1,20 +1,11 @@
-// What only the text of a function shows. Frozen: a better guess would give some program another meaning.
+// What only the source text of a class shows.
 
-export function sourceOf(callable: unknown): string {
+function sourceOf(callable: unknown): string {
   return typeof callable === 'function' ? Function.prototype.toString.call(callable) : '';
-}
-
-export function isClass(value: unknown): value is new () => object {
-  return /^class\b/.test(sourceOf(value));
 }
 
 export function isNative(Class: object): boolean {
   return sourceOf(Class).endsWith('[native code] }');
-}
-
-/** Libraries such as signal-exit count the listeners of a signal, and end the process only if they are alone. So does this one. */
-export function isPolite(listener: unknown): boolean {
-  return /\.(?:listenerCount|listeners)\(/.test(sourceOf(listener));
 }
 
 /** No reflection shows them, so the source is searched. Methods, accessors and static fields hold nothing of a session. */
