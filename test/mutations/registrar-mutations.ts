@@ -77,7 +77,7 @@ export const registrarMutations: readonly Mutation[] = [
     name: 'audit-skipped',
     broken: 'checksums that differ are not followed by a resynchronisation',
     file: 'registrar/enrp/audit.ts',
-    from: '    const mustLoad = audit.isDue || (!fits && audit.hasMismatched) || isInDoubt(this.#core, peer);',
+    from: '    const mustLoad = audit.isDue || (!fits && audit.hasMismatched);',
     to: '    const mustLoad = false;',
   },
   {

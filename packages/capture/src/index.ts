@@ -1,4 +1,3 @@
-export * from './compatibility.ts';
 export * from './capture-writer.ts';
 export * from './capture-limits.ts';
 export type { CaptureNote } from './captured-packet.ts';

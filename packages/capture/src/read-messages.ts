@@ -17,10 +17,6 @@ import { isMulticast, udpProtocol, readUdp } from './udp.ts';
 const sctpUdpPort = 9899;
 
 export interface CaptureOptions {
-  /** @deprecated Has no effect: SCTP is recognised at every UDP port. */
-  readonly sctpUdpPorts?: readonly number[];
-  /** @deprecated Has no effect: messages of both formats are recognised. */
-  readonly profile?: 'rfc' | 'rsplib';
   /** Default: {@link defaultCaptureLimits}. */
   readonly limits?: CaptureLimits;
   /** Called for each part that is unreadable or skipped. */

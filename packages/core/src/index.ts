@@ -1,7 +1,6 @@
 export * from './access/access-rules.ts';
 export { denialIn, scopeConflict } from './access/denial.ts';
 export { onlyLoopbackText, unknownPoolReason } from './access/loopback.ts';
-export * from './compatibility.ts';
 export * from './codec-channel/codec-channel.ts';
 export * from './codec-channel/message-codec.ts';
 export * from './codec-channel/unread-budget.ts';

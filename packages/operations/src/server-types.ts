@@ -16,11 +16,11 @@ export interface ListedServer {
   readonly isDraining: boolean;
   /** True if the server accepts drain requests: it has a credential, an access file or `allowDrain`. */
   readonly allowsDrain: boolean;
-  /** The server's labels. They include `host` and `version`, except in release 0.1 and RSPLIB. */
+  /** The server's labels. They include `host` and `version`, except in RSPLIB. */
   readonly labels: Labels;
   /** The TLS identity that has registered the server. */
   readonly identity: string | undefined;
-  /** When the server's certificate expires, as Unix time in milliseconds. Servers report it since release 0.3. */
+  /** When the server's certificate expires, as Unix time in milliseconds. */
   readonly certificateExpiresAtMs: number | undefined;
   /** The registrar that monitors the server. */
   readonly homeRegistrarId: number;

@@ -1,4 +1,4 @@
-import { serve } from 'rserpool';
+import { serve } from 'rserpool/rpc';
 
 class Basket {
   items = 0;
@@ -8,5 +8,5 @@ class Basket {
   }
 }
 
-await serve('baskets', Basket);
+await serve('baskets', Basket, { methods: ['add'] });
 console.log('ready');

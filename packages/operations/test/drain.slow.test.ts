@@ -1,12 +1,12 @@
 import { Registrars } from '@rserpool/operations';
-import { builtRelease } from '@rserpool/testkit/releases';
+import { builtRelease, lastRelease } from '@rserpool/testkit/releases';
 import { PoolElement, type PoolElementOptions, PoolUser, Registrar, silent } from 'rserpool';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { registrarMetrics } from '../../pool/src/http/registrar-metrics.ts';
 import { CliProcess, endAll } from '@rserpool/testkit/cli-process';
 import { runHere } from '../../cli/test/run-here.ts';
 
-const released = await builtRelease('6cb51ea1');
+const released = await builtRelease(lastRelease);
 const waiting = { timeout: 20_000 };
 afterEach(endAll);
 
@@ -106,7 +106,7 @@ test('labels stay text in dump and top', async () => {
     expect((await run(command)).stdout).toMatch(/a\\u{202e}b +1\.4 .*name=<b>/);
 });
 
-test('the last release works beside labels and scope names, and never stands in for a required label', async () => {
+test('the last release works beside labels and scope names', async () => {
   const { registrar, add, listed } = await startPool();
   const old = (...args: string[]) => new CliProcess(args, { program: released.command });
   await add(1, { labels: { zone: 'a' } });

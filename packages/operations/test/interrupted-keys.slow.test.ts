@@ -53,7 +53,7 @@ async function failedRuns(start: TestKeys, order: Partial<KeyOrder>, most = Infi
   return failed;
 }
 
-/** Takes away what release 0.2 did not write. */
+/** Turns the folder into the stored format that has no `holders`. */
 function asEarlier(keys: TestKeys): void {
   const later = ['holders', 'unfinished'];
   const entries = Object.entries(JSON.parse(keys.read('authority.json')) as object);
@@ -80,7 +80,7 @@ describe.each(['authority', 'state-key'] as const)('a step to replace the %s', (
     await start.update(rules);
     for (let done = 1; done < step; done++) await start.update(undefined, { rotate });
     const failed = await failedRuns(start, { rotate });
-    // The last two writes only note that the run is finished, which release 0.2 did not do.
+    // The last two writes only note that the run is finished, which the format without `holders` does not.
     const earlier = failed.slice(0, -2).map(newKeys);
     earlier.forEach(asEarlier);
     for (const keys of [...failed, ...earlier]) {
@@ -112,7 +112,7 @@ test('a renewal that has begun is completed by a plain run', async () => {
   }
 });
 
-test('a folder of release 0.2 tells who has its state key', async () => {
+test('a folder without `holders` tells who has its state key', async () => {
   const keys = newKeys();
   await keys.update(`${rules}\nlong-ago serve carts`);
   await keys.update(rules);

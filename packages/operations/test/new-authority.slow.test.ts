@@ -1,7 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { cpSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connect, type Log, Registrar, serve } from 'rserpool';
+import { type Log, Registrar } from 'rserpool';
+import { connect, serve } from 'rserpool/rpc';
 import { expect, onTestFinished, test } from 'vitest';
 import { TestKeys } from './test-keys.ts';
 
@@ -50,7 +51,7 @@ test(
       },
     };
     const shop = { registrars: [east.asapAddress], signals: false, once: ['charge'], ...at('shop') } as const;
-    const server = await serve('shop', handlers, shop);
+    const server = await serve('shop', handlers, { ...shop, methods: ['charge', 'tickets'] });
     onTestFinished(() => server.abort());
     const clientAt = (machine: Machine) => {
       const client = connect<typeof handlers>('shop', {

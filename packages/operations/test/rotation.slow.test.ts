@@ -2,7 +2,7 @@ import { cpSync, mkdirSync, readdirSync, renameSync, symlinkSync } from 'node:fs
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { connect, silent } from 'rserpool';
+import { connect, silent } from 'rserpool/rpc';
 import { afterAll, expect, test } from 'vitest';
 import { CliProcess, endAll, runCli, startRegistrar } from '@rserpool/testkit/cli-process';
 import { TestKeys } from './test-keys.ts';

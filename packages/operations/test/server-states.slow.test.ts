@@ -1,7 +1,9 @@
-// The states of servers, with real sockets, and with the registrars and clients of the releases.
+// The states of servers, with real sockets, and with the registrars and clients of the last release.
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
+import { lastRelease } from '@rserpool/testkit/releases';
 import * as current from 'rserpool';
+import { connect, serve } from 'rserpool/rpc';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { CallServer } from '../../call-engine/src/index.ts';
 import { noOpenssl, TestAuthority } from '../../cli/test/test-certificates.ts';
@@ -10,8 +12,8 @@ import { oldLibrary } from '../../rserpool/test/old-library.ts';
 import { drainServers, resumeServers } from '../src/operations.ts';
 
 type Library = typeof current;
-const { PoolElement, connect, serve, silent: log } = current;
-const releases = { '0.1': await oldLibrary('6cb51ea1'), '0.2': await oldLibrary('1cb8fd47') };
+const { PoolElement, silent: log } = current;
+const released = await oldLibrary(lastRelease);
 const waiting = { timeout: 60_000, interval: 20 };
 const quickly = { log, timeoutMs: 60_000, retryDelayMs: 50, lossJitterMs: 10 };
 
@@ -49,45 +51,38 @@ function untilListed(registrar: current.Registrar, expected: string[]): Promise<
   return vi.waitFor(() => expect(lines()).toEqual(expected), waiting);
 }
 
-test.each(['0.1', '0.2'] as const)(
-  'release %s selects no sick or drained server, also after a takeover',
-  async (version) => {
-    const library = releases[version];
-    const registrar = await startRegistrar(current);
-    const peers = [registrar.enrpAddress];
-    const old = await startRegistrar(library, { peers });
-    let isHealthy = true;
-    const healthy = (): boolean => isHealthy;
-    await register(registrar, { elementId: 1 });
-    const sick = await register(registrar, { elementId: 2, healthy });
-    await register(old, { elementId: 3, healthy });
-    const drained = await register(registrar, { elementId: 4 });
-    await untilSelected(library, old, [1, 2, 3, 4]);
-    isHealthy = false;
-    await drainServers({ registrars: peers, server: 4, log });
-    const late = await startRegistrar(library, { peers });
-    for (const asked of [registrar, old, late]) await untilSelected(library, asked, [1]);
-    await late.stop();
-    const listed = (): number[] =>
-      old.state.pools.flatMap(({ elements }) => elements.map(({ elementId }) => elementId));
-    await vi.waitFor(() => expect(listed().sort()).toEqual(version === '0.2' ? [1, 4] : [1]), waiting);
+test('the last release selects no sick or drained server, also after a takeover', async () => {
+  const registrar = await startRegistrar(current);
+  const peers = [registrar.enrpAddress];
+  const old = await startRegistrar(released, { peers });
+  let isHealthy = true;
+  const healthy = (): boolean => isHealthy;
+  await register(registrar, { elementId: 1 });
+  const sick = await register(registrar, { elementId: 2, healthy });
+  await register(old, { elementId: 3, healthy });
+  const drained = await register(registrar, { elementId: 4 });
+  await untilSelected(released, old, [1, 2, 3, 4]);
+  isHealthy = false;
+  await drainServers({ registrars: peers, server: 4, log });
+  const late = await startRegistrar(released, { peers });
+  for (const asked of [registrar, old, late]) await untilSelected(released, asked, [1]);
+  await late.stop();
+  const listed = (): number[] =>
+    old.state.pools.flatMap(({ elements }) => elements.map(({ elementId }) => elementId));
+  await vi.waitFor(() => expect(listed().sort()).toEqual([1, 4]), waiting);
 
-    await registrar.stop();
-    for (const element of [sick, drained])
-      await vi.waitFor(
-        () => expect(`sctp://127.0.0.1:${element.state.home?.port}`).toBe(old.asapAddress),
-        waiting,
-      );
-    await vi.waitFor(() => expect(sick.state.phase).toBe('drained'), waiting);
+  await registrar.stop();
+  for (const element of [sick, drained])
     await vi.waitFor(
-      () => expect(drained.state.phase).toBe(version === '0.2' ? 'registered' : 'drained'),
+      () => expect(`sctp://127.0.0.1:${element.state.home?.port}`).toBe(old.asapAddress),
       waiting,
     );
-    await untilSelected(library, old, [1]);
-    isHealthy = true;
-    await untilSelected(library, old, [1, 2, 3]);
-  },
-);
+  await vi.waitFor(() => expect(sick.state.phase).toBe('drained'), waiting);
+  await vi.waitFor(() => expect(drained.state.phase).toBe('registered'), waiting);
+  await untilSelected(released, old, [1]);
+  isHealthy = true;
+  await untilSelected(released, old, [1, 2, 3]);
+});
 
 test('a server that is sick from its start is listed, with a reason of one short line, and a drain outlasts its recovery', async () => {
   const registrar = await startRegistrar(current);
@@ -154,6 +149,7 @@ test("every drain has the server's own limit, and a server that finishes a call 
   const handlers = { pay: () => new Promise<void>((resolve) => calls.push(resolve)) };
   const options = {
     ...common,
+    methods: ['pay'],
     once: ['pay'],
     allowDrain: true,
     signals: false,
@@ -184,7 +180,7 @@ test('by default, serve drains for 10 seconds: calls get 8 of them, and streams 
   const common = { log, registrars: [registrar.asapAddress], timeoutMs: 600_000 };
   const calls: (() => void)[] = [];
   const handlers = { pay: () => new Promise<void>((resolve) => calls.push(resolve)) };
-  const server = await serve('web', handlers, { ...common, once: ['pay'], signals: false });
+  const server = await serve('web', handlers, { ...common, methods: ['pay'], once: ['pay'], signals: false });
   onTestFinished(() => server.abort());
   const client = connect<typeof handlers>('web', common);
   onTestFinished(() => client.close());
@@ -268,7 +264,7 @@ test.skipIf(noOpenssl)('a connected client still calls a pool whose servers have
   const registrar = await startRegistrar(current, { tlsFiles });
   const common = { log, tlsFiles, registrars: [registrar.asapAddress], timeoutMs: 60_000 };
   const handlers = { ping: () => 'pong' };
-  const server = await serve('web', handlers, { ...common, signals: false });
+  const server = await serve('web', handlers, { ...common, methods: ['ping'], signals: false });
   onTestFinished(() => server.abort());
   const client = connect<typeof handlers>('web', { ...common, staleCacheMs: 0 });
   onTestFinished(() => client.close());

@@ -1,15 +1,8 @@
 // `rserpool/operations`, and what the commands say about servers that are not serving.
 import { readFileSync } from 'node:fs';
 import type { PoolView } from '@rserpool/web/view';
-import {
-  connect,
-  PoolElement,
-  type PoolElementOptions,
-  Registrar,
-  RSerPoolError,
-  serve,
-  silent,
-} from 'rserpool';
+import { PoolElement, type PoolElementOptions, Registrar, RSerPoolError, silent } from 'rserpool';
+import { connect, serve } from 'rserpool/rpc';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { runHere } from '../../cli/test/run-here.ts';
 import { stateJson } from '../../pool/src/http/state-json.ts';
@@ -57,7 +50,7 @@ function health(): { reason: string | undefined; readonly healthy: () => boolean
   return check;
 }
 
-test('dump prints the columns that the manual shows, and its old fields and those of top leave out a sick server', async () => {
+test('dump prints the columns that the manual shows, and its counts and those of top leave out a sick server', async () => {
   const { registrar, add, operator, states, run } = await startSite();
   const disk = health();
   await Promise.all([add(1), add(2, { healthy: disk.healthy }), add(3)]);
@@ -70,7 +63,7 @@ test('dump prints the columns that the manual shows, and its old fields and thos
   const anywhere = (text: string) => text.replaceAll(/\/[\d.]+:\d+/g, '/ADDRESS').replaceAll(/ +/g, ' ');
   const lines = anywhere((await run('dump')).stdout).split('\n');
   expect(lines).toEqual([
-    'registrar 0x000000a1: 1 pools, 2 elements (2 own), 0 peers; besides them 1 sick',
+    'registrar 0x000000a1: 1 pool, 2 servers (2 own), 0 peers; besides them 1 sick',
     '',
     'pool server policy home life address registers from',
     'orders 0x00000001 round-robin 0x000000a1 (this) 300s tcp/ADDRESS sctp/ADDRESS',
@@ -142,6 +135,7 @@ test.each([
   const server = await serve('till', till, {
     ...as('server'),
     allowDrain: true,
+    methods: ['pay'],
     once: ['pay'],
     drainTimeoutMs: 100_000,
   });
@@ -187,7 +181,12 @@ test('a server is not drained while a handler outlives its call, but a stream wi
       await new Promise(() => undefined);
     },
   };
-  const server = await serve('till', till, { ...as('server'), allowDrain: true, drainTimeoutMs: 100 });
+  const server = await serve('till', till, {
+    ...as('server'),
+    methods: ['pay', 'news'],
+    allowDrain: true,
+    drainTimeoutMs: 100,
+  });
   onTestFinished(() => server.drain());
   const pool = connect<typeof till>('till', { ...as('client'), timeoutMs: 100_000 });
   for await (const item of pool.news()) if (item === 'first') break;

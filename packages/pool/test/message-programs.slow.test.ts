@@ -1,12 +1,12 @@
 import { Socket } from 'node:dgram';
 import { EventEmitter } from 'node:events';
-import fc from 'fast-check';
+import { lastRelease } from '@rserpool/testkit/releases';
 import { afterEach, beforeEach, describe, expect, vi } from 'vitest';
 import { testInterruptedUpload, testPrograms } from './message-programs.ts';
 import { oldLibrary } from '../../rserpool/test/old-library.ts';
 
 const sctp = { transport: 'sctp-udp' } as const;
-const released = () => oldLibrary('a936db05');
+const released = () => oldLibrary(lastRelease);
 const runs = { numRuns: 20 };
 
 describe('with 3 % packet loss', () => {
@@ -33,11 +33,11 @@ describe('with 3 % packet loss', () => {
   testPrograms({ transport: sctp, runs });
   testInterruptedUpload({ transport: sctp, runs });
 
-  describe.each(['client', 'server'])('and a %s of 0.5.0', (side) => {
-    testPrograms({ transport: sctp, runs, [side]: released, streamIds: fc.constant([0]) });
+  describe.each(['client', 'server'])('and a %s of the last release', (side) => {
+    testPrograms({ transport: sctp, runs, [side]: released });
   });
 });
 
-describe.each(['client', 'server'])('over TCP with a %s of 0.5.0', (side) => {
+describe.each(['client', 'server'])('over TCP with a %s of the last release', (side) => {
   testPrograms({ transport: { transport: 'tcp' }, runs, [side]: released });
 });

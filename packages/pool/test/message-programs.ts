@@ -11,11 +11,9 @@ import { startRegistrar } from './world.ts';
 
 export interface Setting {
   readonly transport: Pick<PoolUserOptions, 'transport' | 'tls'>;
-  /** Default: this release. */
+  /** Default: this tree. */
   readonly client?: () => Promise<typeof current>;
   readonly server?: () => Promise<typeof current>;
-  /** Default: several. Earlier releases lose the order of cookies on others than 0. */
-  readonly streamIds?: fc.Arbitrary<number[]>;
   readonly runs?: { readonly numRuns: number };
 }
 
@@ -36,13 +34,12 @@ const uploads = fc.record({
   end: fc.constantFrom('close', 'close', 'abort'),
 });
 
-const failovers = ({ streamIds = someStreams }: Setting) =>
-  fc.record({
-    listenerDelayMs: fc.option(fc.nat(10)),
-    stateBytes: fc.constantFrom(1, 3_000, 65_000),
-    streamIds,
-    steps: fc.array(fc.constantFrom('add', 'add', 'failover', 'abort', 'close'), { maxLength: 8 }),
-  });
+const failovers = fc.record({
+  listenerDelayMs: fc.option(fc.nat(10)),
+  stateBytes: fc.constantFrom(1, 3_000, 65_000),
+  streamIds: someStreams,
+  steps: fc.array(fc.constantFrom('add', 'add', 'failover', 'abort', 'close'), { maxLength: 8 }),
+});
 
 /** Each program has its own `serve`, and one session. */
 async function startPool({ transport, client, server }: Setting) {
@@ -71,7 +68,6 @@ async function startPool({ transport, client, server }: Setting) {
   };
 }
 
-/** The programs that work with every release since 0.5.0 on either side. */
 export function testPrograms(setting: Setting): void {
   testUpload(setting);
   testDownload(setting);
@@ -161,7 +157,7 @@ function testCounter(setting: Setting): void {
   test('a counter survives failovers, whenever its server listens for the state', async () => {
     const open = await startPool(setting);
     await fc.assert(
-      fc.asyncProperty(failovers(setting), async ({ listenerDelayMs, stateBytes, streamIds, steps }) => {
+      fc.asyncProperty(failovers, async ({ listenerDelayMs, stateBytes, streamIds, steps }) => {
         let current: ServedSession | undefined;
         const session = await open(async (served) => {
           current = served;
@@ -217,7 +213,6 @@ async function interrupt(served: ServedSession, end: Interruption['end']): Promi
   return end === 'close and read on';
 }
 
-/** Needs this release on both sides. */
 export function testInterruptedUpload(setting: Setting): void {
   test('each message of an upload is read once or reported, however its first server ends', async () => {
     const open = await startPool(setting);

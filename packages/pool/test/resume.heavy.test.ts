@@ -158,13 +158,6 @@ test("without commits, 'resumable', 'from' and 'position' are ignored with a war
   expect(() => served?.batches()).toThrow(/invalid-argument.*'commits: true'/);
 });
 
-test("an application's own property 'position' keeps its value, and stays out of tokens", async () => {
-  const { open } = await startCommitPool();
-  const session = Object.assign(await open(), { position: 99 });
-  await session.request('a', { position: 1 });
-  expect([session.position, (await open({ from: session.save() })).position]).toEqual([99, 1]);
-});
-
 describe("a function in 'cookies'", () => {
   test('gives an idle session its new key, also after it has thrown', async () => {
     let keys: ReturnType<typeof keysOf> | undefined = keysOf(1);
@@ -207,7 +200,7 @@ describe("a function in 'cookies'", () => {
 });
 
 describe('the cause that is reported', () => {
-  test('is the refused state, under the released code', async () => {
+  test('is the refused state', async () => {
     ignoreStalls();
     const { open, element, addServer, warnings } = await startCommitPool();
     const session = await open({ deadlineMs: 1_000, retryDelayMs: { min: 10_000, max: 10_000 } });

@@ -1,11 +1,12 @@
-// Cookies between this code and release 6cb51ea1, which knows no parts.
+// States in parts between this tree and the last release.
+import { lastRelease } from '@rserpool/testkit/releases';
 import { expect, onTestFinished, test } from 'vitest';
 import * as current from '../src/index.ts';
 import type { ServedSession } from '../src/index.ts';
 import { oldLibrary } from '../../rserpool/test/old-library.ts';
 import { startRegistrar } from './world.ts';
 
-const libraries = { old: await oldLibrary(), current };
+const libraries = { released: await oldLibrary(lastRelease), current };
 type Version = keyof typeof libraries;
 const cookies = { keys: new Map([[1, new Uint8Array(32)]]), sealingKeyId: 1 };
 const immutable = new Uint8Array(1_000).fill(7);
@@ -20,7 +21,7 @@ async function moved(versions: { user: Version; from: Version; to: Version }) {
   };
   const first = await element(versions.from, async (served) => {
     for await (const { data } of served) {
-      served.saveState(versions.from === 'old' ? data : { private: data, immutable, public: data });
+      served.saveState({ private: data, immutable, public: data });
       await served.send('saved');
     }
   });
@@ -30,7 +31,6 @@ async function moved(versions: { user: Version; from: Version; to: Version }) {
   for (const count of [1, 2, 3]) await session.request(Uint8Array.of(count));
   let got = {};
   await element(versions.to, async (served) => {
-    served.on('state-refused', (reason) => (got = { reason }));
     served.on('state', (state) => (got = { state: [...state], parts: served.stateParts }));
     for await (const { data } of served) await served.send(data);
   });
@@ -39,17 +39,13 @@ async function moved(versions: { user: Version; from: Version; to: Version }) {
   return got;
 }
 
-test('an old user carries a state in parts', async () => {
-  expect(await moved({ user: 'old', from: 'current', to: 'current' })).toEqual({
+test.each([
+  { user: 'released', from: 'current', to: 'current' },
+  { user: 'current', from: 'released', to: 'current' },
+  { user: 'current', from: 'current', to: 'released' },
+] as const)('a $user user carries a state in parts from a $from to a $to element', async (versions) => {
+  expect(await moved(versions)).toEqual({
     state: [3],
     parts: { private: Uint8Array.of(3), immutable, public: Uint8Array.of(3) },
   });
-});
-
-test('the cookie of an old element opens', async () => {
-  expect(await moved({ user: 'current', from: 'old', to: 'current' })).toEqual({ state: [3] });
-});
-
-test('an old element says why it cannot open a state in parts', async () => {
-  expect(await moved({ user: 'current', from: 'current', to: 'old' })).toEqual({ reason: 'unknown-version' });
 });

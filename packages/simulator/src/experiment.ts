@@ -89,10 +89,7 @@ export interface Panel {
   readonly published?: (place: Place) => number | undefined;
 }
 
-export type Reading = Readonly<Record<Exclude<Measure, 'failed'>, MeasureReading>> & {
-  /** The simulator always gives it. It is optional because a reading that a program of 0.2 builds lacks it. */
-  readonly failed?: MeasureReading;
-};
+export type Reading = Readonly<Record<Measure, MeasureReading>>;
 
 /** Results of a measure. A place in the figure is given by the values of its curve, and then x: `speed('random', 50, 0.1)`. */
 export interface MeasureReading {

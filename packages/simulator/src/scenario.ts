@@ -111,7 +111,7 @@ export function isProxyRule(policy: unknown): policy is ProxyRule {
   return proxyRules.some((rule) => rule === policy);
 }
 
-/** Parameters may follow. Only `Study` says so in its type, since released programs read this one. */
+/** At run time, parameters may follow the file's name. Only the type `Study` shows that. */
 export type PolicyFile = `${string}.${'js' | 'mjs' | 'cjs'}`;
 
 /** Elements join or leave for good. Users keep their rate of requests. */

@@ -22,7 +22,7 @@ export class Counts {
   uptimeMs = 0;
 }
 
-/** Results of one run. Shares are fractions from 0 to 1. Tables of version 0.1 lack the optional ones. */
+/** Results of one run. Shares are fractions from 0 to 1. Stored tables may lack the optional ones. */
 export interface Results {
   /** Work done, as a share of what the elements could have done. */
   readonly utilization: number;

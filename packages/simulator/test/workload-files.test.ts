@@ -70,7 +70,7 @@ test.each<[string | Buffer, string, ...string[]]>([
   [plain, "with 'host'", 'server=host'],
   [plain, 'expected the unit s, ms, us or ns', 'size=size_ms:kB'],
   [gzipSync(plain).subarray(0, -12), 'unexpected end of file'],
-  ['{"level":40,"msg":"request failed","status":502}\n', 'release 0.2 has no access log'],
+  ['{"level":40,"msg":"request failed","status":502}\n', 'record with --access-log instead'],
   [`${logLine(0, 1)}\n${logLine(1, 1, { pool: 'Other' })}`, "expected one pool, got 'Web' and 'Other'"],
   [logLine(0, 1, { mode: 'udp' }), 'UDP flows'],
   [logLine(0, 1, { outcome: 'no-server' }), 'no request in it was served'],

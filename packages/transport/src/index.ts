@@ -1,4 +1,3 @@
-export * from './compatibility.ts';
 export {
   AsyncContext,
   beginsEpisode,

@@ -1,16 +1,16 @@
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { EchoEndpoint, message, works } from './support/echo-endpoint.ts';
-import { RawPeer, dataFrame } from './support/raw-peer.ts';
+import { EchoEndpoint, works } from './support/echo-endpoint.ts';
+import { RawPeer } from './support/raw-peer.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance', 'setInterval', 'clearInterval'] }));
 afterEach(() => void vi.useRealTimers());
 
 const timing = { heartbeatIntervalMs: 100, handshakeTimeoutMs: 60_000, connectTimeoutMs: 60_000 };
 
-/** Sends a heartbeat in each interval, as all releases do. @returns how many heartbeats the endpoint has sent in five intervals */
-async function heartbeatsOfEndpoint(...firstFrames: Uint8Array[]): Promise<number> {
+/** Sends a heartbeat in each interval. @returns how many heartbeats the endpoint has sent in five intervals */
+async function heartbeatsOfEndpoint(): Promise<number> {
   const echo = await EchoEndpoint.open({ timing });
-  const peer = new RawPeer(echo.local).hello().bytes(...firstFrames);
+  const peer = new RawPeer(echo.local).hello();
   onTestFinished(() => void peer.socket.destroy());
   const countOf = (type: string): number => peer.frames.filter((frame) => frame.type === type).length;
   for (let token = 1; token <= 6; token += 1) {
@@ -22,12 +22,6 @@ async function heartbeatsOfEndpoint(...firstFrames: Uint8Array[]): Promise<numbe
 
 it('the accepting side only answers once it has seen the pace of its peer', async () => {
   expect(await heartbeatsOfEndpoint()).toBe(2);
-});
-
-it('the accepting side keeps sending heartbeats to a stalled peer', async () => {
-  const waitsForRoom = dataFrame(message('one'));
-  waitsForRoom[1] = 0x01;
-  expect(await heartbeatsOfEndpoint(waitsForRoom)).toBe(6);
 });
 
 it('the associations of a transport share a timer, which ends with the last one', async () => {

@@ -87,14 +87,3 @@ it('the last count is repeated while a message is arriving, which the sender tak
   await until(() => expect(onProgress).toHaveBeenLastCalledWith('out'));
   peer.socket.destroy();
 });
-
-it('a peer that may not read while paused is stalled from when it waits for room until it answers a heartbeat', async () => {
-  const { peer, association } = await pair({ timing: quiet });
-  await peer.data(message('one')).until(has(peer, 'ack', 1));
-  expect(association.isPeerStalled).toBe(false);
-  await peer.bytes(urgent('two')).until(has(peer, 'ack', 2));
-  expect(association.isPeerStalled).toBe(true);
-  peer.frame({ type: 'heartbeat-ack', count: 0, token: 1 });
-  await until(() => expect(association.isPeerStalled).toBe(false));
-  peer.socket.destroy();
-});

@@ -145,7 +145,7 @@ describe('time limits', () => {
 
 it.each([
   ["access denied: 'web' is not in the access file", true],
-  ["access denied: the authority of 'web' is no longer trusted", false], // of release 0.2; a new handshake decides
+  ["the authority of 'web' is no longer trusted", false], // a new handshake decides
 ])('the ABORT %j is a denial: %s', async (text, isDenial) => {
   const echo = await EchoEndpoint.open({ timing: {} });
   const peer = echo.connect(new TcpTransport());

@@ -1,4 +1,3 @@
-export * from './compatibility.ts';
 export { hexText, printable, textBytes, textFromBytes } from './text.ts';
 export { ByteReader } from './bytes/byte-reader.ts';
 export { ByteWriter } from './bytes/byte-writer.ts';

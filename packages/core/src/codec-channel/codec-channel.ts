@@ -17,8 +17,6 @@ export interface CodecChannelOptions {
   readonly host: Host;
   /** Message format for every peer. Default: the format that the peer uses. */
   readonly profile?: Profile | undefined;
-  /** @deprecated Has no effect. Leave out `profile` to follow the peer. */
-  readonly detectProfile?: boolean;
   /** Messages of one association that could not be decoded; after this many it is aborted, because the peer is broken or hostile. */
   readonly maxUndecodableMessages: number;
   /** Shared by several associations. Default: only each transport's own limit applies. */

@@ -210,10 +210,6 @@ export class Handlespace {
     return (this.#ownersById.get(registrarId)?.unfitCount ?? 0) > 0;
   }
 
-  ownsDrained(registrarId: number): boolean {
-    return (this.#ownersById.get(registrarId)?.drainedCount ?? 0) > 0;
-  }
-
   /** The registrars that own elements. */
   owners(): Iterable<number> {
     return this.#ownersById.keys();

@@ -11,7 +11,7 @@ import { isInService, isUnfit } from './pool.ts';
 export class OwnerRecord implements Iterable<ElementRecord> {
   readonly registrarId: number;
   size = 0;
-  /** How many of the elements are unfit. The PE checksum leaves them out, since earlier releases do not store them. */
+  /** How many of the elements are unfit. The PE checksum leaves them out, since other implementations do not store them. */
   unfitCount = 0;
   drainedCount = 0;
   /**

@@ -5,7 +5,7 @@ const maxTextCharacters = 200;
 
 /**
  * Refuses a request since a custom policy has failed. The code is lack of resources (RFC 5354 section 3.12.7), after which servers and
- * clients of every release try again. The RFC gives it no data; ours names the policy. The exception itself stays in the registrar's log.
+ * clients try again. The RFC gives it no data; ours names the policy. The exception itself stays in the registrar's log.
  */
 export function policyFailureCause(policyName: string): ErrorCause {
   const text = `policy ${policyName} has failed at the registrar, whose log has the stack`;

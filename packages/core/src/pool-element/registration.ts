@@ -178,11 +178,11 @@ export class Registration {
     if (this.#phase === 'retrying' && this.#mustWithdraw()) this.#send();
   }
 
-  /** The home registrar skips descriptions, as RSPLIB and release 0.1 do. */
+  /** The home registrar skips descriptions, as RSPLIB does. */
   onHomeSelectsDrained(): void {
     if (this.isWithdrawn || !this.isOutOfService || this.#phase === 'stopped') return;
     const text =
-      'the registrar runs RSPLIB or release 0.1, so the drained server leaves its pool, and cannot be resumed through it; upgrade the registrar, or restart the server to resume it';
+      'the registrar runs RSPLIB or another implementation, so the drained server leaves its pool, and cannot be resumed through it; restart the server to resume it';
     this.#context.host.log('warn', 'the registrar knows no drain', { text });
     this.#homeSelectsDrained = true;
     this.updatePolicy(this.#policy);

@@ -43,7 +43,7 @@ interface KnownElement {
  * - those to which the user has an open connection, and
  * - those that the registrars have lost less than `keepLostMs` ago.
  *
- * An element that any registrar calls withdrawn is never among them. Older registrars and RSPLIB's do not say which elements are
+ * An element that any registrar calls withdrawn is never among them. RSPLIB's registrars do not say which elements are
  * withdrawn, so an element does not count as lost once such a registrar has omitted it.
  */
 export class LastResorts {

@@ -18,8 +18,8 @@ import type { PoolUserSettings } from './pool-user-options.ts';
 import { ListCoverage } from './whole-lists.ts';
 
 /**
- * For this long after a user has found a registrar, the registrar is young: it may have started empty. Elements of
- * this release return to it within 6 s, those of earlier ones within 75 s.
+ * For this long after a user has found a registrar, the registrar is young: it may have started empty. Our elements
+ * return to it within 6 s, but those of other implementations may take much longer.
  */
 const youngRegistrarMs = 90_000;
 

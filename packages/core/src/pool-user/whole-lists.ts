@@ -3,8 +3,8 @@ import type { HandleResolutionResponse, PoolElementParameter, PoolHandle } from 
 import type { Host } from '../port/host.ts';
 import type { PoolUserSettings } from './pool-user-options.ts';
 
-/** Registrars up to release 0.6 list this many elements by default, and do not say whether the pool has more. */
-const olderRegistrarItems = 128;
+/** RSPLIB's registrars list at most this many elements, and do not say whether the pool has more. */
+const rsplibMaxItems = 128;
 
 /** Joins the answers that arrive in several messages on one channel. */
 export class AnswerParts {
@@ -45,10 +45,9 @@ export class ListCoverage {
     if (this.isWhole === false) {
       const remedy = "Remove the registrar's limit resolutionItems if you have set it, or split the pool.";
       this.#warn(poolHandle, `This client knows only ${count} of the pool's servers at a time. ${remedy}`);
-    } else if (this.isWhole === undefined && count === olderRegistrarItems) {
-      const remedy =
-        "If the pool has more, upgrade the registrar. If it is RSPLIB's, which never lists more, replace it or split the pool.";
-      this.#warn(poolHandle, `The registrar lists ${count} servers, which is its default limit. ${remedy}`);
+    } else if (this.isWhole === undefined && count === rsplibMaxItems) {
+      const remedy = 'If the pool has more, replace the registrar or split the pool.';
+      this.#warn(poolHandle, `The registrar lists ${count} servers, which is the limit of RSPLIB. ${remedy}`);
     }
   }
 

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { serverStateOf } from '@rserpool/wire';
 import type { ElementDescription, ServerState } from '@rserpool/wire';
 import { unknownPoolReason } from '../../src/access/loopback.ts';
@@ -44,7 +44,7 @@ function startAll(world: RegistrarWorld, all: readonly ServerState[], registrars
   return elements;
 }
 
-test('every registrar lists all states, and selects and counts as release 0.2 did', () => {
+test('every registrar lists all states, selects only serving elements, and counts only fit ones', () => {
   const world = new RegistrarWorld();
   const [first] = world.mesh(1);
   startAll(world, ['serving', 'sick', 'expired', 'drained', 'leaving']);
@@ -142,21 +142,30 @@ test.each([
   for (const registrar of registrars) expect(states(registrar)).toEqual({ [options.elementId]: 'serving' });
 });
 
-test("RSPLIB's registrars get no server that is out of service, by update, table or checksum", () => {
+test.each([
+  ["RSPLIB's registrars", 'rsplib'],
+  ['registrars of a third implementation', 'rfc'],
+])('%s get no server that is out of service, by update, table or checksum', (_, profile) => {
   const world = new RegistrarWorld();
+  const listen = world.enrp.listen.bind(world.enrp);
+  vi.spyOn(world.enrp, 'listen').mockImplementation((node, transport, accept) =>
+    listen(node, transport, (channel) =>
+      accept(Object.defineProperty(channel, 'profile', { value: profile })),
+    ),
+  );
   world.mesh(1);
-  const rsplib = new FakePeer(world, 'p5', 5);
-  rsplib.connect('r1');
+  const peer = new FakePeer(world, 'p5', 5);
+  peer.connect('r1');
   world.clock.runFor(100);
   const [element] = startAll(world, ['serving', 'sick', 'drained']);
   element?.describe(described.drained);
   world.clock.runFor(3_000);
-  rsplib.send({ type: 'handle-table-request', ownChildrenOnly: false });
+  peer.send({ type: 'handle-table-request', ownChildrenOnly: false });
   world.clock.runFor(100);
-  const updates = rsplib.all('handle-update').map(({ action, element }) => `${action} ${element.elementId}`);
+  const updates = peer.all('handle-update').map(({ action, element }) => `${action} ${element.elementId}`);
   expect(updates.sort()).toEqual(['add 1', 'delete 1', 'delete 2', 'delete 3']);
-  expect(rsplib.all('handle-table-response').map(({ pools }) => pools)).toEqual([[]]);
-  expect(rsplib.all('presence').at(-1)?.checksum).toBe(0xffff);
+  expect(peer.all('handle-table-response').map(({ pools }) => pools)).toEqual([[]]);
+  expect(peer.all('presence').at(-1)?.checksum).toBe(0xffff);
 });
 
 const index = fc.integer({ min: 0, max: 2 });

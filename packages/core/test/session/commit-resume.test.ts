@@ -217,15 +217,9 @@ describe('a new sealing key', () => {
   });
 
   it.each([
-    ['a client of release 0.7', {}, { seal: sealWith([2, 1]) }, 0],
-    ['a client whose key is current', { acceptsEmptyCommits: true }, { resumable: false }, 0],
-    [
-      'a client whose key is old',
-      { acceptsEmptyCommits: true },
-      { resumable: false, seal: sealWith([2, 1]) },
-      2,
-    ],
-  ] as const)('costs %s only the messages that it needs', (_name, flags, options, extraCount) => {
+    ['a client whose key is current', { resumable: false }, 0],
+    ['a client whose key is old', { resumable: false, seal: sealWith([2, 1]) }, 2],
+  ] as const)('costs %s only the messages that it needs', (_name, options, extraCount) => {
     const world = new SessionWorld();
     startServer(world, 1, options);
     const hello = {
@@ -235,11 +229,12 @@ describe('a new sealing key', () => {
       wantsReceipts: true,
       commits: true,
       hasCookie: true,
+      acceptsEmptyCommits: true,
     } as const;
     let receivedCount = 0;
     const association = world.connectRaw(1, {
       onUp: () => {
-        association.send(control(noticeMessage({ ...hello, ...flags })));
+        association.send(control(noticeMessage(hello)));
         association.send(control({ type: 'cookie-echo', cookie: cookieOf('a') }));
       },
       onMessage: () => receivedCount++,
@@ -310,7 +305,7 @@ describe('the cause that a session names', () => {
     expect(session.departureProblem).toMatch(/refused the session's state/);
   });
 
-  it('is not an old release if the pool has agreed to commits before', () => {
+  it('is not taken for RSPLIB if the pool has agreed to commits before', () => {
     const world = new SessionWorld();
     startServer(world, 1);
     world.startRawElement(2, () => ({ onUp: ignore, onMessage: ignore, onWritable: ignore, onDown: ignore }));

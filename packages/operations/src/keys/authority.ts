@@ -16,7 +16,7 @@ export const authoritySchema = z.object({
   /** Keys for the state of sessions. They belong to pools, so that they outlast the names of identities. */
   stateKeys: z.array(z.object({ pools: z.array(z.string()), keys: z.tuple([z.string()], z.string()) })),
   stateKeySteps: steps,
-  /** Who has been given which of the state keys. Release 0.2 did not write it. */
+  /** Who has been given which of the state keys. A stored file may lack it; see folder-without-holders.ts. */
   holders: z.array(z.object({ identity: z.string(), keys: z.array(z.string()) })).optional(),
   /** A run notes here what it is doing, until it has written all credentials. */
   unfinished: z

@@ -17,7 +17,7 @@ import {
   trustedText,
 } from './authority.ts';
 import { type CertifiedKey, certify } from './certificates.ts';
-import { completeEarlierAuthority } from './earlier-folder.ts';
+import { deriveHoldersAndUnfinishedRun } from './folder-without-holders.ts';
 import { changesIn, draftOf, textIn, type Texts, writeFiles } from './key-files.ts';
 import type { KeyReport, MadeCredential, RotatedSecret } from './key-report.ts';
 
@@ -48,7 +48,7 @@ export async function updateKeyFolder(folder: string, order: KeyOrder): Promise<
   const access = givenAccess ?? readText('access', accessPath);
   const rules = readAccessFile(accessPath, () => access);
   checkNames(rules.identities, accessPath);
-  if (authority.holders === undefined) completeEarlierAuthority(authority, folder, rules);
+  if (authority.holders === undefined) deriveHoldersAndUnfinishedRun(authority, folder, rules);
 
   const before = authority.unfinished;
   const completed = before?.rotated ?? [];

@@ -53,7 +53,7 @@ export async function* steerServers(registrars: Registrars, order: DrainOrder): 
     if (looks % looksPerOrder === 0) await giveOrders(registrars, action, [...awaited.values()], view);
     await sleep(lookIntervalMs, undefined, { signal: registrars.signal });
     view = await registrars.read();
-    // Another registrar may be of a release that lists no leaving servers.
+    // Another registrar may be RSPLIB's, which lists no leaving servers.
     const mayBeGone = action === 'drain' && view.registrarId === registrarId;
     const listed = new Map(view.servers.map((server) => [keyOf(server), server]));
     for (const [key, before] of awaited) {
@@ -96,7 +96,7 @@ function chooseServers(all: readonly ServerEntry[], order: DrainOrder): readonly
   if (unwilling.length > 0)
     throw new OperationError(
       ErrorCode.accessDenied,
-      `nothing was drained, because ${listText(unwilling)} cannot be drained: a server needs a credential, an access file, or the option allowDrain (--allow-drain); it and the registrars also need release 0.2 or later`,
+      `nothing was drained, because ${listText(unwilling)} cannot be drained: a server needs a credential, an access file, or the option allowDrain (--allow-drain)`,
     );
   const served = new Set(
     all
@@ -149,7 +149,7 @@ function haveReplacements(
 ): boolean {
   const drained = before.filter((server) => !hasObeyed(server, 'resume'));
   const drainedKeys = new Set(drained.map(keyOf));
-  const restartedKeys = new Set(drained.filter(mayHaveStartedDrained).map(keyOf));
+  const restartedKeys = new Set(drained.filter(hasStartedDrained).map(keyOf));
   const unused = new Set(now.filter(({ state }) => state === 'serving'));
   for (const server of missing) {
     const candidates = [...unused].filter((other) => other.poolHandle === server.poolHandle);
@@ -162,9 +162,9 @@ function haveReplacements(
   return true;
 }
 
-/** An operator's drain gives another reason. Servers before 0.3.0 give none. */
-function mayHaveStartedDrained({ description }: ServerEntry): boolean {
-  return description?.reason === undefined || description.reason.startsWith('started drained');
+/** An operator's drain gives another reason. */
+function hasStartedDrained({ description }: ServerEntry): boolean {
+  return description?.reason?.startsWith('started drained') === true;
 }
 
 function haveSameHost(one: ServerEntry, other: ServerEntry): boolean {

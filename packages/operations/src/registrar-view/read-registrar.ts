@@ -71,7 +71,7 @@ export async function readRegistrar(client: EnrpClient, mayBecomePeer = true): P
 
 /**
  * The message sessions that a registrar's own servers have reported, by {@link serverKey}. No other registrar knows them.
- * @returns nothing if the registrar is older, or refuses
+ * @returns nothing if the registrar is RSPLIB's, or refuses
  * @throws OperationError if it does not answer
  */
 export async function readSessionCounts(client: EnrpClient): Promise<ReadonlyMap<string, number>> {

@@ -17,7 +17,7 @@ const expiryWarningMs = 14 * 86_400_000;
 /** The state of a registrar, as `rserpool dump` prints it and `/state` serves it. */
 export interface RegistrarView {
   readonly registrarId: number;
-  /** Without sick, expired and leaving servers, which earlier releases did not list. */
+  /** Without sick, expired and leaving servers. */
   readonly pools: readonly PoolView[];
   /** In every state, sorted by pool and identifier. */
   readonly servers: readonly ServerEntry[];
@@ -41,7 +41,7 @@ export interface PoolView {
   readonly elements: readonly PoolElementParameter[];
 }
 
-/** Whether it is neither sick nor expired nor leaving. Only these are in the lists and counts that earlier releases had. */
+/** Whether it is neither sick nor expired nor leaving. Only these are listed and counted in `pools`. */
 export function isFit({ description }: PoolElementParameter): boolean {
   return description?.unfit === undefined;
 }

@@ -56,7 +56,7 @@ function* stateParts({ id, engine }: Registrar): Generator<string> {
       const text = jsonText(handlespace.toParameter(element));
       const status = JSON.stringify(serverStatus(element.description));
       servers.push(`${text.slice(0, -1)},${handle},${status.slice(1)}`);
-      // Earlier releases did not list unfit servers, so `pools` has none.
+      // Unfit servers are only in `servers`, not in `pools`.
       if (element.description?.unfit !== undefined) yield '';
       else {
         yield (isListed ? ',' : `${beforePool}{${handle},"elements":[`) + text;

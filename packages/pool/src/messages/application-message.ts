@@ -70,7 +70,7 @@ export function applicationMessage({ data, payloadProtocolId, streamId }: Messag
   };
 }
 
-/** Returns a check for the options of one session's `send`. It warns once of a `signal`, since an error would break released programs. */
+/** Returns a check for the options of one session's `send`. It warns once of a `signal`, which `send` does not take. */
 export function ignoredSignalCheck(
   warn: (event: string, text: string) => void,
 ): (options: SendOptions) => void {

@@ -192,7 +192,7 @@ export class PlainServing implements ServingMode {
   }
 
   /**
-   * A client without receipts, such as one of release 0.5, counts a poison message only if the session is aborted before its close has
+   * A client without receipts, such as RSPLIB's, counts a poison message only if the session is aborted before its close has
    * completed. So a `serve` that has sent nothing, and may be closing in `finally`, must not wait for the close.
    */
   get #mayFailUnnoticed(): boolean {

@@ -157,7 +157,7 @@ function aboutAddressCount(rejected: Transport, { homeReachedFrom }: PoolElement
 
 /**
  * A registrar accepts only addresses that the element's own association uses (RFC 5352 section 2.2.1).
- * @param source the transport that the registrar saw, which registrars report since release 0.3
+ * @param source the transport that the registrar saw; other implementations do not report it
  */
 function aboutAddresses(
   { home, homeReachedFrom, userTransport }: PoolElementState,

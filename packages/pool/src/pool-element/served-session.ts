@@ -312,9 +312,9 @@ export class ServedSession
    * With `commits`, the loop ends after its current message, and commits count until `serve` returns.
    * @typeParam Result is inferred, so that a function that returns `void` can return this call
    */
-  // oxlint-disable-next-line typescript/no-invalid-void-type, typescript/no-unnecessary-type-parameters -- released programs use the result as `void`
+  // oxlint-disable-next-line typescript/no-invalid-void-type, typescript/no-unnecessary-type-parameters -- the result must fit where `void` is expected
   close<Result = Promise<ServedSessionClosed & void>>(): Result;
-  /** @hidden The released signature. Both are generic, so that a test double without a result still matches. */
+  /** @hidden Both signatures are generic, so that a test double without a result still matches. */
   // oxlint-disable-next-line typescript/no-invalid-void-type, typescript/no-unnecessary-type-parameters -- as above
   close<Result extends void>(): Result;
   close(): Promise<ServedSessionClosed> {

@@ -22,7 +22,7 @@ export function isPosition(value: unknown): value is SessionPosition {
   return typeof value === 'string' ? value.length <= maxPositionLength : Number.isFinite(value);
 }
 
-/** No release before 0.8 has made such a text, so no released program passes one. */
+/** Whether a value is meant as a token, even if it is damaged further on. */
 export function looksLikeToken(value: unknown): boolean {
   return typeof value === 'string' && /^c1\.[\w-]{11}\./.test(value.slice(0, 100).trimStart());
 }

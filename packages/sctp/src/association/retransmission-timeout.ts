@@ -62,11 +62,7 @@ export class RetransmissionTimeout {
     this.#timeoutMs = bounded(2 * this.#timeoutMs, parameters);
   }
 
-  /**
-   * The path answers, so the timeout must cover its round trip. A backoff stays until the next measurement (Karn's algorithm).
-   * @param peerHasDuplicates ignored; extensions for earlier releases may pass it
-   */
-  answered(parameters: ProtocolParameters, peerHasDuplicates?: boolean): void;
+  /** The path answers, so the timeout must cover its round trip. A backoff stays until the next measurement (Karn's algorithm). */
   answered(parameters: ProtocolParameters): void {
     this.#timeoutMs = Math.max(this.#timeoutMs, this.#neededMs(parameters));
   }

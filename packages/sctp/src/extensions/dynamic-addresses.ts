@@ -106,7 +106,7 @@ export class DynamicAddresses implements AttachedExtension {
     for (const address of gone) this.#ownChanges.ask({ ...change, kind: 'delete-address', address });
   }
 
-  /** For `mobility`. @internal but released */
+  /** For `mobility`. @internal */
   followGainedAddresses(options: GainedAddressesOptions): GainedAddresses {
     return (this.#gained = new GainedAddresses(this.#extended.block, this.#ownChanges, options));
   }

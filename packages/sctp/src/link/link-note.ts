@@ -18,14 +18,8 @@ export function packetOfNote(note: Uint8Array): Uint8Array {
   return packet.finish();
 }
 
-/** Release 0.1.0 sends notes without a packet around them, and understands no others. */
-export function isBareNote(datagram: Uint8Array): boolean {
-  return datagram.length < commonHeaderBytes;
-}
-
 /** @returns undefined if the datagram is no note */
 export function noteOf(datagram: Uint8Array): Uint8Array | undefined {
-  if (isBareNote(datagram)) return datagram;
   if (datagram.length !== packetBytes || datagram[commonHeaderBytes] !== ChunkType.pad) return undefined;
   const packet = PacketReader.open(datagram);
   if (typeof packet === 'string' || packet.verificationTag !== 0 || !packet.next()) return undefined;

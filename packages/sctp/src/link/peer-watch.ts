@@ -1,6 +1,6 @@
 import type { PathAddress, ProcessWatch } from '../port/packet-link.ts';
 import { AsyncContext } from './async-context.ts';
-import { isBareNote, noteOf, packetOfNote, readUint16, uint16s } from './link-note.ts';
+import { noteOf, packetOfNote, readUint16, uint16s } from './link-note.ts';
 import { machine } from './machine.ts';
 import { clearTimeout, performance, setTimeout } from './real-time.ts';
 import { keyOf, refusals } from './refusals.ts';
@@ -115,11 +115,8 @@ export class PeerWatch {
       peer.askedAtMs = performance.now();
       // It asks, so it is alive. The time varies, because otherwise both sides would always ask at the same moment.
       if (peer.isAnswering) this.#probeLater(peer, this.#intervalOf(peer) * (1.1 + 0.3 * Math.random()));
-      if (peer.needsBareNotes !== isBareNote(packet)) this.#probeIn(peer, 0);
-      peer.needsBareNotes = isBareNote(packet);
     }
-    const answer = uint16s(this.#intervalMs);
-    return isBareNote(packet) ? answer : packetOfNote(answer);
+    return packetOfNote(uint16s(this.#intervalMs));
   }
 
   close(): void {

@@ -6,7 +6,7 @@ import { rejectRemovedOptions } from '../removed-options.ts';
 import { SctpError } from '../sctp-error.ts';
 import { limitedErrorLog } from './limited-error-log.ts';
 import { LifelineListener } from './lifeline.ts';
-import { isBareNote, lifelineNote, lifelinePortOf, noteOf } from './link-note.ts';
+import { lifelineNote, lifelinePortOf, noteOf } from './link-note.ts';
 import { isWildcard, localAddressesOf, standsFor } from './local-addresses.ts';
 import type { LocalAddress } from './local-addresses.ts';
 import { anyDynamicPort, machine } from './machine.ts';
@@ -159,7 +159,7 @@ export class UdpLink extends SharedLink {
     return this.#watch.probe(localAddress, remote, onRefused);
   }
 
-  /** @internal but released */
+  /** @internal */
   tryPacket(
     packet: Uint8Array,
     localAddress: string,
@@ -268,7 +268,7 @@ export class UdpLink extends SharedLink {
   #answerProbe(packet: Uint8Array, localAddress: string, from: PathAddress): void {
     const answer = this.#watch.answer(packet, from);
     if (answer !== undefined) this.send(answer, localAddress, from);
-    else if (!isBareNote(packet) && lifelinePortOf(noteOf(packet)) === 0) {
+    else if (lifelinePortOf(noteOf(packet)) === 0) {
       const asker = { ...from };
       this.#lifelines?.portAt(localAddress, (port) => this.send(lifelineNote(port), localAddress, asker));
     }

@@ -62,8 +62,6 @@ export class WatchedPeer {
   /** A probe was answered, and none refused since. */
   isAnswering = false;
   unanswered = 0;
-  /** Its own probes are bare. */
-  needsBareNotes = false;
   /** When it got the last probe, and when its own last one came. */
   sentAtMs = -Infinity;
   askedAtMs = -Infinity;
@@ -114,7 +112,7 @@ export class WatchedPeer {
     }
     this.unanswered += 1;
     this.sentAtMs = performance.now();
-    const packet = this.needsBareNotes ? probe : packetOfNote(probe);
+    const packet = packetOfNote(probe);
     socket.send(packet, (error) => {
       releasePacket(packet);
       if (error !== null) this.#failed(error);
@@ -176,7 +174,7 @@ export class WatchedPeer {
     }
   }
 
-  /** Asks ever more rarely, since clients and releases before 0.4 offer no lifeline, and a firewall may block it. */
+  /** Asks ever more rarely, since clients offer no lifeline, and a firewall may block it. */
   #askForLifeline(socket: Socket): void {
     if (!Lifeline.isWanted(this.key) || !Number.isInteger(Math.log2(++this.#answersWithoutLifeline))) return;
     if (!this.#owner.isThisProcess()) socket.send(lifelineNote(0), (error) => error && this.#failed(error));

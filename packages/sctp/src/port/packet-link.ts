@@ -75,7 +75,7 @@ export interface PacketLink {
    * Sends a packet in such a way that the link hears if the peer's machine refuses it. A firewall that rejects only probes lets it pass. The
    * peer's answer is lost. Afterwards the link owns the packet.
    * @returns stops listening for the refusal
-   * @internal but released
+   * @internal
    */
   tryPacket?(
     packet: Uint8Array,

@@ -44,12 +44,12 @@ export class IncomingQueue<T> implements AsyncIterableIterator<T> {
     this.#flow = options.flow;
   }
 
-  /** The number of unread items. @internal but released */
+  /** The number of unread items. @internal */
   get size(): number {
     return this.#items.length - this.#first;
   }
 
-  /** Whether a loop waits for an item. @internal but released */
+  /** Whether a loop waits for an item. @internal */
   get hasPendingRead(): boolean {
     return this.#waiting.length > 0;
   }
@@ -79,7 +79,7 @@ export class IncomingQueue<T> implements AsyncIterableIterator<T> {
     }
   }
 
-  /** Drops the unread items. @internal but released */
+  /** Drops the unread items. @internal */
   clear(): void {
     for (const item of this.#items.slice(this.#first)) this.#taken(item);
   }
@@ -92,7 +92,7 @@ export class IncomingQueue<T> implements AsyncIterableIterator<T> {
     return this;
   }
 
-  /** @internal but released */
+  /** @internal */
   reader(): QueueReader<T> {
     const reader: QueueReader<T> = {
       next: () => this.#read(reader),

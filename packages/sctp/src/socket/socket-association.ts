@@ -150,7 +150,7 @@ export class SocketAssociation
     return this.#up.promise;
   }
 
-  /** Resolves at the end, without waiting for unread messages. @internal but released */
+  /** Resolves at the end, without waiting for unread messages. @internal */
   get down(): Promise<AssociationEnd> {
     return this.#down.promise;
   }
@@ -220,9 +220,9 @@ export class SocketAssociation
    * makes no progress for `closeTimeoutMs`, the association is aborted. The result is also typed `void`, so it fits a `Promise<void>`.
    * @throws SctpError aborted if the association fails while it closes; `end.undelivered` then has the messages
    */
-  // oxlint-disable-next-line typescript/no-invalid-void-type -- released programs use the result as `void`
+  // oxlint-disable-next-line typescript/no-invalid-void-type -- the result must fit where `void` is expected
   close<Result = AssociationEnd & void>(): Promise<Result>;
-  /** @hidden The released signature. Both are generic, so that a test double without a result still matches. */
+  /** @hidden Both signatures are generic, so that a test double without a result still matches. */
   // oxlint-disable-next-line typescript/no-invalid-void-type -- as above
   close<Result extends void>(): Promise<Result>;
   async close(): Promise<AssociationEnd> {

@@ -104,17 +104,6 @@ test('nothing is sent any more when nobody watches', async () => {
   expect(probes.length).toBe(1);
 });
 
-test('a peer of 0.1.0, whose probes are bare, gets bare answers and probes', async () => {
-  const link = open();
-  const { socket, probes } = await silentSocket();
-  onTestFinished(() => void socket.close());
-  const { port } = socket.address();
-  refusals(link, port);
-  socket.send(Uint8Array.of(port >> 8, port & 0xff, 0, 250), link.udpPort, address);
-  const [answer, probe] = [Buffer.of(0, 250), Buffer.of(link.udpPort >> 8, link.udpPort & 0xff, 0, 250)];
-  await vi.waitFor(() => expect(probes).toEqual(expect.arrayContaining([answer, probe])), soon);
-});
-
 /** Links with one peer each, which answers, on a clock of the test. `probesIn` lets time pass, and counts the probes. */
 async function watching(
   links: number,

@@ -12,7 +12,7 @@ export interface StoredRun extends Task, Outcome {
   readonly code: string;
   /** Hash of a custom policy's code. */
   readonly policyCode: string | undefined;
-  /** Tells the runs of one start of a campaign from the others. Release 0.2 has none. */
+  /** Tells the runs of one start of a campaign from the others. Stored lines may lack it. */
   readonly campaign?: string;
   readonly version: string | undefined;
   readonly endedAt: string;

@@ -21,7 +21,7 @@ export function changesComment(changes: Changes): string {
   return changesLabel + JSON.stringify(changes);
 }
 
-/** Tables of version 0.1 have only their command line. */
+/** A stored table without a line of changes has them in its command line. */
 function changesOf(table: string): Changes {
   const comments = commentsOf(table);
   const line = comments.find((comment) => comment.startsWith(changesLabel));

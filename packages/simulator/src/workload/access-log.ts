@@ -44,7 +44,7 @@ function jsonAdvice(names: readonly string[], columns: readonly string[]): strin
   const advice = `${problem}: give --column end=NAME:UNIT (or arrival), duration=NAME:UNIT and server=NAME, from ${quotedNames(names)} (${logsPage})`;
   const mayBeOurs = columns.length === 0 && names.includes('level') && names.includes('msg');
   return mayBeOurs
-    ? `${advice}. If it is the standard error of "rserpool proxy", record with --access-log instead; release 0.2 has no access log`
+    ? `${advice}. If it is the standard error of "rserpool proxy", record with --access-log instead`
     : advice;
 }
 

@@ -15,7 +15,7 @@ export type Handshaker = (stream: Duplex, onSecure: (socket: TLSSocket) => void)
 /** Called when a round begins. @returns what to call if the peer of this very connection passes it */
 type OnRound = () => (shown: TlsPeer) => void;
 
-/** Release 0.3 names no protocol. */
+/** A peer of 0.8.0 uses a label for each side only if this protocol is negotiated. */
 const protocol = 'rserpool-handshake/2';
 export const innerOptions = { ALPNProtocols: [protocol], ALPNCallback: undefined };
 
@@ -163,25 +163,19 @@ export class RepeatedHandshake {
 
   /**
    * Each side names the outer connection by its exported key (RFC 8446 section 7.5). Otherwise the holder of an old certificate could pass
-   * on the handshake of somebody who has a new one. An echo must not pass either, so each side has its own label. Release 0.3 has one for
-   * both, and therefore has to speak first.
+   * on the handshake of somebody who has a new one. An echo must not pass either, so each side has its own label.
    */
   #bind(inner: TLSSocket, onShown: ReturnType<OnRound>): void {
     inner.on('error', () => inner.destroy()).once('end', () => inner.end());
     if (!this.#socket.writable) return;
-    const hasTwoLabels = inner.alpnProtocol === protocol;
-    const bindingOf = (side: Side): Buffer => {
-      const label = hasTwoLabels ? `${bindingLabel}-${side}` : bindingLabel;
-      return this.#socket.exportKeyingMaterial(bindingBytes, label, Buffer.alloc(0));
-    };
+    const bindingOf = (side: Side): Buffer =>
+      this.#socket.exportKeyingMaterial(bindingBytes, `${bindingLabel}-${side}`, Buffer.alloc(0));
     const [own, expected] = [bindingOf(this.#side), bindingOf(this.#side === 'client' ? 'server' : 'client')];
     const peer = peerWithCertificate(inner);
     inner.once('data', (named: Buffer) => {
-      if (!named.equals(expected)) return;
-      onShown(peer);
-      if (!hasTwoLabels) inner.end(own);
+      if (named.equals(expected)) onShown(peer);
     });
-    if (hasTwoLabels) inner.end(own);
+    inner.end(own);
   }
 
   /** The sender writes only whole frames, so these can go between them. */

@@ -4,9 +4,6 @@ import { setTimeout } from '../real-time.ts';
 
 const lingerMs = 2_000;
 
-/** Release 0.2 also denies a connection that an old authority vouched for. A new handshake may well succeed, so that does not count. */
-export const denialPattern = /^access denied(?!: the authority of )/;
-
 export const httpRefusal =
   'HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Type: text/plain\r\n\r\nThis port speaks RSerPool, not HTTP.\n';
 

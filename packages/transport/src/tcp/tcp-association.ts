@@ -12,7 +12,7 @@ import { Receipt } from './receipt.ts';
 import type { RepeatedHandshake } from './repeated-handshake.ts';
 import { Sender } from './sender.ts';
 import { shareReads } from './shared-reads.ts';
-import { denialPattern, endAfterWriting, hasFailedWith, httpRefusal, reset } from './socket-endings.ts';
+import { endAfterWriting, hasFailedWith, httpRefusal, reset } from './socket-endings.ts';
 import { tcpTransportOf } from './tcp-address.ts';
 import { mustWait, waitForTurn } from './turns.ts';
 
@@ -34,7 +34,6 @@ export class TcpAssociation implements Association {
   tlsFailure: string | undefined;
   /** `onDown` waits while the cause of a failure is being found out. */
   diagnosis: Promise<void> | undefined;
-  isPeerStalled = false;
   /** Only with TLS. */
   handshakes: RepeatedHandshake | undefined;
   peerExpiresAtMs: number | undefined;
@@ -51,7 +50,6 @@ export class TcpAssociation implements Association {
   #phase: 'opening' | 'up' | 'ended' | 'down' = 'opening';
   /** The peer uses ASAP without framing. */
   #bare = false;
-  #peerReadsWhilePaused = false;
   /** False after close, abort and onDown. Then `send` drops messages. */
   #acceptsMessages = true;
   #closedByPeer = false;
@@ -292,7 +290,6 @@ export class TcpAssociation implements Association {
         break;
       case 'heartbeat-ack':
         this.#heartbeat.answered(frame.token);
-        this.isPeerStalled = false;
         this.#acknowledged(frame.count);
         break;
       case 'close':
@@ -305,7 +302,7 @@ export class TcpAssociation implements Association {
         else this.handshakes.receive(frame);
         break;
       case 'abort':
-        if (denialPattern.test(frame.text)) this.denial = printable(frame.text);
+        if (frame.text.startsWith('access denied')) this.denial = printable(frame.text);
         this.#logPeer('info', 'association aborted by the peer', { text: frame.text });
         this.#finish('aborted');
         break;
@@ -321,7 +318,6 @@ export class TcpAssociation implements Association {
     this.#timeout.stop();
     this.#phase = 'up';
     this.#bare = hello === undefined;
-    this.#peerReadsWhilePaused = hello?.readsWhilePaused === true;
     if ('accept' in role) {
       if (!this.#bare) this.#sayHello();
       this.#guarded(() => (this.#handler = role.accept(this)));
@@ -343,8 +339,8 @@ export class TcpAssociation implements Association {
       ...heartbeatTimesOf(this.#options, hello),
       // A side that waits for an acknowledgement which it cannot read must not wait for ever.
       isReading: () => !this.#waitsForTurn && (!this.#isFull || this.#owesWritable),
-      // A full side cannot answer the peer's heartbeats, and only an answer from the peer shows that its stall is over.
-      maySkip: () => 'accept' in this.#options.role && !this.#isFull && !this.isPeerStalled,
+      // A full side cannot answer the peer's heartbeats.
+      maySkip: () => 'accept' in this.#options.role && !this.#isFull,
       sendHeartbeat: (token) => {
         this.#sender.heartbeat(token);
         if (this.#isFull) this.#readOn(); // other associations may have given back some of the budget
@@ -355,7 +351,6 @@ export class TcpAssociation implements Association {
 
   #onData(frame: DataFrame): void {
     const { message, ackNow } = frame;
-    this.isPeerStalled ||= ackNow && !this.#peerReadsWhilePaused;
     if (this.#closedByPeer) this.fail('aborted', 'DATA after CLOSE');
     else if (this.#paused) {
       this.#inbox.add(frame);

@@ -46,7 +46,7 @@ export interface ServerAnnounce {
   readonly listsRegistrars?: boolean;
   /**
    * With the N bit: how many of the last transports, up to 63, belong to registrars that have probably ended, but may only be behind
-   * a firewall. Older clients ignore the count, and keep them.
+   * a firewall.
    */
   readonly doubtfulCount?: number;
   /** Extension: the name of the sender's operation scope. */

@@ -6,7 +6,7 @@ import type { PoolHandle } from '../parameters/pool-handle.ts';
 
 /*
  * Our extension of the control channel between a pool user and a pool element; docs/reference/formats/extensions.md has its rules. Each notice is a
- * private cause of an ASAP_ERROR, because that is the one message which earlier releases accept from either side without a warning.
+ * private cause of an ASAP_ERROR, because that is the one message that either side may send.
  */
 
 /** The pool user names the pool that it wants. */
@@ -20,7 +20,7 @@ export interface SessionHello {
   readonly commits?: true;
   /** With `commits`: the user echoes a cookie after the Welcome. */
   readonly hasCookie?: true;
-  /** With `commits`: the user accepts a Commit of no messages, which confirms its cookie or replaces it by one with another key. */
+  /** With `commits`: the user accepts a Commit of no messages, which confirms its cookie or replaces it by one with another key. A server of 0.8.0 sends none without it. */
   readonly acceptsEmptyCommits?: true;
 }
 

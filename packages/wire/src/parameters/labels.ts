@@ -24,7 +24,7 @@ export interface ElementDescription {
   readonly owner?: string;
   /** Absent if the element does not let operators drain it. */
   readonly state?: ServiceState;
-  /** Why the element itself wants no work, whatever operators say. Lists and counts that release 0.2 had leave such an element out. */
+  /** Why the element itself wants no work, whatever operators say. A registrar's list of pools, and its counts, leave such an element out. */
   readonly unfit?: 'sick' | 'expired' | 'leaving';
   /** Why it is drained or unfit, in at most 200 bytes. */
   readonly reason?: string;

@@ -32,7 +32,7 @@ export const headWords = [
   'when',
 ] as const;
 
-/** Files of release 0.7 may have a component that is named 'save'. */
+/** A stored file may have a component that is named 'save', so that verb is not reserved. */
 const reservedVerbs = verbNames.filter((verb) => verb !== 'save');
 const reserved = new Set(['views', 'not', 'none', 'but', 'as', 'by', 'to', 'on', ...reservedVerbs]);
 

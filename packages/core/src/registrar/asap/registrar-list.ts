@@ -14,7 +14,7 @@ const maxListedTransports = 32;
 /** Collects registrars that start at about the same time into one message. */
 const listDelayMs = 500;
 const listsPerSlice = 200;
-/** For this long, new clients of a lone registrar hear of a peer's end, since they may come from it. Older releases learn its address that way. */
+/** For this long, new clients of a lone registrar hear of a peer's end, since they may come from it. */
 const recentEndMs = 60_000;
 
 interface DroppedPeer {

@@ -86,19 +86,13 @@ export function resolutionResponse(
   } else if (preferredCount === undefined)
     response = { type, subscribed: false, poolHandle, policy, elements, causes: [] };
   else response = { type, subscribed: false, poolHandle, policy, elements, causes: [], preferredCount };
-  if (pool !== undefined && policy !== undefined && followsPool(request)) {
+  if (pool !== undefined && policy !== undefined && request.wantsWholePool === true) {
     const isTruncated = roomBytes < 0 || exceedsItems(core, link, request, pool, selected.length);
-    if (isTruncated) reportTruncation(core, link, request, pool, elements.length);
-    if (request.wantsWholePool === true)
-      response = { ...response, extent: isTruncated ? 'truncated' : 'whole' };
+    if (isTruncated) reportTruncation(core, link, pool, elements.length);
+    response = { ...response, extent: isTruncated ? 'truncated' : 'whole' };
   }
   if (withdrawn !== undefined) response = { ...response, withdrawn };
   return request.subscribe && outOfService.length > 0 ? { ...response, outOfService } : response;
-}
-
-/** Clients up to release 0.6 follow a pool by subscribing to as many elements as possible. */
-function followsPool({ wantsWholePool, subscribe, items }: HandleResolution): boolean {
-  return wantsWholePool === true || (subscribe && items === Infinity);
 }
 
 function itemsFor({ settings }: RegistrarCore, request: HandleResolution): number {

@@ -50,16 +50,12 @@ export function sendAnswer(link: AsapLink, response: HandleResolutionResponse): 
 export function reportTruncation(
   { host }: RegistrarCore,
   link: AsapLink,
-  { wantsWholePool }: HandleResolution,
   pool: Pool,
   listedCount: number,
 ): void {
   if (reportedPools.has(pool)) return;
   reportedPools.add(pool);
-  const remedy =
-    wantsWholePool === true
-      ? 'Remove the limit resolutionItems if you have set it, or split the pool.'
-      : 'Upgrade the client, or raise the limit resolutionItems.';
+  const remedy = 'Remove the limit resolutionItems if you have set it, or split the pool.';
   host.log('warn', 'server list truncated', {
     text: `A client has asked for all servers of the pool, and gets only ${listedCount}. ${remedy}`,
     pool: poolHandleText(pool.handle),

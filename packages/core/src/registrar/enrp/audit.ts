@@ -1,7 +1,6 @@
 import type { HandleTableResponse, Presence } from '@rserpool/wire';
 import { Alarm } from '../alarm.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
-import { inspectTable, isInDoubt } from './drain-readers.ts';
 import type { EnrpLink } from './enrp-links.ts';
 import type { Peer } from './peer.ts';
 import { tableRequested } from './handle-table.ts';
@@ -19,8 +18,6 @@ interface PeerAudit {
   notBeforeMs: number;
   /** During a resynchronisation: the association on which the pages arrive. */
   link: EnrpLink | undefined;
-  /** False if it asks for the peer's whole table, to see what the peer makes of drained elements. */
-  ownChildrenOnly: boolean;
   /** All pages have arrived, and elements that they did not list are being removed. */
   isSweeping: boolean;
   readonly alarm: Alarm;
@@ -53,13 +50,9 @@ export class Audit {
     const audit = this.#auditOf(peer);
     if (audit.link !== undefined || audit.isSweeping) return;
     const { handlespace } = this.#core;
-    // Release 0.2 has drained elements, but no checksum for them.
-    const statesFit =
-      stateChecksum === undefined
-        ? !handlespace.ownsUnfit(peer.id)
-        : stateChecksum === handlespace.stateChecksum(peer.id);
+    const statesFit = stateChecksum === handlespace.stateChecksum(peer.id);
     const fits = statesFit && checksum === handlespace.checksum(peer.id);
-    const mustLoad = audit.isDue || (!fits && audit.hasMismatched) || isInDoubt(this.#core, peer);
+    const mustLoad = audit.isDue || (!fits && audit.hasMismatched);
     audit.hasMismatched = !fits;
     const earliestMs = Math.max(audit.notBeforeMs, link.tableBusyUntilMs);
     if (mustLoad && this.#core.host.nowMs() >= earliestMs) this.#begin(peer, audit, link);
@@ -74,7 +67,6 @@ export class Audit {
       this.#abandon(audit);
       return true;
     }
-    inspectTable(this.#core, peer, message.pools);
     this.#core.enrp.peerElements.claimedByTable(peer, message.pools);
     if (message.more) {
       this.#request(peer, audit, link);
@@ -114,7 +106,6 @@ export class Audit {
         pauseHeartbeats: 0,
         notBeforeMs: -Infinity,
         link: undefined,
-        ownChildrenOnly: true,
         isSweeping: false,
         alarm,
       };
@@ -127,7 +118,6 @@ export class Audit {
     const { handlespace, host, settings } = this.#core;
     audit.link = link;
     audit.isDue = false;
-    audit.ownChildrenOnly = !isInDoubt(this.#core, peer);
     audit.notBeforeMs = host.nowMs() + audit.pauseHeartbeats * settings.timers.heartbeatCycleMs;
     audit.pauseHeartbeats = Math.min(2 * audit.pauseHeartbeats + 1, maxPauseHeartbeats);
     handlespace.mark(peer.id);
@@ -141,7 +131,7 @@ export class Audit {
       type: 'handle-table-request',
       senderId: this.#core.id,
       receiverId: peer.id,
-      ownChildrenOnly: audit.ownChildrenOnly,
+      ownChildrenOnly: true,
       wantsUnfit: true,
     });
   }

@@ -105,7 +105,6 @@ export class EnrpService {
         this.#presence(peer, link, message);
         return true;
       case 'handle-table-request':
-        if (message.wantsUnfit === true) peer.keepsDescriptions = true;
         tables.requested(peer, link, message);
         return true;
       case 'handle-table-response':
@@ -143,7 +142,8 @@ export class EnrpService {
       peer.transport = credibleTransport(message.server.transport, link.channel.remote.addresses);
       link.peerTransport = peer.transport;
     }
-    peer.isRsplib = message.asapTransports === undefined && link.channel.profile !== 'rfc';
+    peer.skipsDescriptions = message.asapTransports === undefined; // only our registrars send them
+    peer.isRsplib = peer.skipsDescriptions && link.channel.profile !== 'rfc';
     this.#updateAsapTransports(peer, message.asapTransports ?? [], link.channel.remote);
     if (message.replyRequired) presences.answer(link);
     peerElements.delayMeasured(peer);

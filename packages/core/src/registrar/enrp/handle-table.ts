@@ -1,10 +1,9 @@
 import type { HandleTableRequest, PoolElementParameter, PoolEntry, PoolHandle } from '@rserpool/wire';
 import type { HandleTable } from '../../handlespace/handle-table.ts';
-import { isInService, isUnfit } from '../../handlespace/pool.ts';
+import { isInService } from '../../handlespace/pool.ts';
 import { Alarm } from '../alarm.ts';
 import { elementsPerTablePage, tablePageRoom } from '../message-size.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
-import { selectsDrained } from './drain-readers.ts';
 import type { EnrpLink } from './enrp-links.ts';
 import type { Peer } from './peer.ts';
 
@@ -44,9 +43,7 @@ export class HandleTables {
     const isFor = ({ poolHandle, elements }: PoolEntry): boolean =>
       elements.length > 0 && (peer?.isRsplib !== true || handlespace.pool(poolHandle)?.isForRsplib !== false);
     const isUnderstood = (element: PoolElementParameter): boolean =>
-      isUnfit(element)
-        ? message.wantsUnfit === true
-        : isInService(element) || peer === undefined || !selectsDrained(peer);
+      isInService(element) || message.wantsUnfit === true;
     const showsSessions = message.wantsSessions === true;
     const hasRoom = tablePageRoom(this.#core.settings.limits, showsSessions ? sessionCountBytes : 0);
     const { pools, more } = session.table.next(this.#pageSize, hasRoom);

@@ -1,8 +1,7 @@
 import type { HandleUpdate, PoolElementParameter } from '@rserpool/wire';
 import type { Element } from '../../handlespace/element.ts';
-import { isInService, isUnfit } from '../../handlespace/pool.ts';
+import { isInService } from '../../handlespace/pool.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
-import { isInDoubt, selectsDrained } from './drain-readers.ts';
 import type { Peer } from './peer.ts';
 
 /**
@@ -27,7 +26,7 @@ export class HandleUpdates {
   }
 
   /**
-   * An element has come here and left the service at once. Older peers get that as a deletion, which they accept only from its home.
+   * An element has come here and left the service at once. Other implementations get that as a deletion, which they accept only from its home.
    * @param before the element as its last home had it
    */
   claimFirst(element: Element, before: PoolElementParameter): void {
@@ -41,9 +40,7 @@ export class HandleUpdates {
 
   /** Tells one peer about an own element that is out of service, in a way that keeps the peer from selecting it. */
   tell(peer: Peer, element: Element): void {
-    const { peers, presences } = this.#core.enrp;
-    peers.send(peer, this.#update(selectsDrained(peer) ? 'delete' : 'add', element, false));
-    if (!isUnfit(element) && isInDoubt(this.#core, peer)) presences.ask(peer); // its answer begins an audit
+    this.#core.enrp.peers.send(peer, this.#update(peer.skipsDescriptions ? 'delete' : 'add', element, false));
   }
 
   /** Repeats the addition with the T flag, which asks whether `peer` would be a better home. */

@@ -32,8 +32,8 @@ export class Peer {
   asapTransports: readonly MessageTransport[] = [];
   /** The peer runs RSPLIB. It gets no updates about pools that it cannot store. */
   isRsplib = false;
-  /** Undefined until the peer has shown it; see drain-readers.ts. */
-  keepsDescriptions: boolean | undefined;
+  /** The peer runs RSPLIB or another implementation. It would select a drained element, so it must not have one. */
+  skipsDescriptions = false;
   /** The peer's associations, the oldest first. */
   readonly links: EnrpLink[] = [];
   /** Its current state never needs more than one timer. */

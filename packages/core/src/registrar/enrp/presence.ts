@@ -2,7 +2,6 @@ import type { EnrpMessage, MessageTransport, Presence } from '@rserpool/wire';
 import { reachableTransport } from '../../port/addresses.ts';
 import { Alarm, jittered } from '../alarm.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
-import { selectsDrained } from './drain-readers.ts';
 import type { EnrpLink } from './enrp-links.ts';
 import type { Peer } from './peer.ts';
 
@@ -94,7 +93,7 @@ export class Presences {
       checksum: handlespace.checksum(
         id,
         peer?.isRsplib === true ? 'rsplib' : 'rfc',
-        peer === undefined || !selectsDrained(peer),
+        peer?.skipsDescriptions !== true,
       ),
       ...(stateChecksum !== undefined && { stateChecksum }),
       ...(protocol !== undefined && { asapTransports: settings.asapTransports }),

@@ -35,13 +35,13 @@ export const consequencesOf: Readonly<Record<LinkEnd, Consequences>> = {
 /** What keeps a session from making progress, for errors and warnings. */
 export const commitProblems = {
   notAgreed:
-    "the last server has not agreed to 'commits'; set 'commits: true' in PoolElement.register at all servers of the pool, or open the session without it (RSPLIB and releases before 0.7 have no commits); if the pool serves RPC, use 'connect' instead of 'openSession'",
+    "the last server has not agreed to 'commits'; set 'commits: true' in PoolElement.register at all servers of the pool, or open the session without it (RSPLIB has no commits); if the pool serves RPC, use 'connect' instead of 'openSession'",
   noWelcome:
-    "the last server is silent, and has not agreed to 'commits' so far; it may be busy or blocked. If this persists, it may run RSPLIB or a release before 0.7, which need a session without that option",
+    "the last server is silent, and has not agreed to 'commits' so far; it may be busy or blocked. If this persists, it may run RSPLIB, which needs a session without that option",
   slowServer:
     'the last server has accepted the connection, but has not answered so far; it may be busy, blocked or cut off',
   notResumable:
-    "the last server does not resume sessions from tokens; set 'resumable: true' in PoolElement.register at all servers of the pool (releases before 0.8 lack that option)",
+    "the last server does not resume sessions from tokens; set 'resumable: true' in PoolElement.register at all servers of the pool",
   stateRefused:
     "a server has refused the session's state, which may be older than 'maxAgeMs', or need a state key that the server lacks; that server's log has the reason ('state cookie refused')",
   aborted:

@@ -72,7 +72,6 @@ export class ServedCommitSession implements AssociationHandler {
   #localEnd: LocalEnd | undefined;
   /** The cookie that the client has after all commits so far. It is kept only if `reseal` may need it. */
   #clientCookie: Uint8Array | undefined;
-  #acceptsEmptyCommits = false;
   #hasGreeted = false;
   #isCongested = false;
 
@@ -255,7 +254,6 @@ export class ServedCommitSession implements AssociationHandler {
 
   #onHello(hello: SessionHello): void {
     this.#greet();
-    this.#acceptsEmptyCommits = hello.acceptsEmptyCommits === true;
     if (!isWantedElement(hello, this.#welcome)) {
       logWrongClient(this.#options.host, hello, this.#association.remote);
       this.reject();
@@ -292,7 +290,7 @@ export class ServedCommitSession implements AssociationHandler {
       return;
     }
     this.#cookies.continueAfter(opened.origin);
-    if (this.#acceptsEmptyCommits) this.#answerCookie(cookie);
+    this.#answerCookie(cookie);
     this.#handler.onState(opened.state, opened.origin);
   }
 
@@ -314,7 +312,7 @@ export class ServedCommitSession implements AssociationHandler {
   }
 
   #keepCookie(cookie: Uint8Array): void {
-    if (this.#acceptsEmptyCommits && this.#options.seal.current !== undefined) this.#clientCookie = cookie;
+    if (this.#options.seal.current !== undefined) this.#clientCookie = cookie;
   }
 
   #sendCommit(count: number, cookie: Uint8Array | undefined, reply: Message | undefined): void {

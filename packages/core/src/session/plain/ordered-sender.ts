@@ -1,6 +1,6 @@
 import type { Association, Message } from '../../port/association.ts';
 
-/** A greeting is repeated on this many streams. Released servers abort a client that sends 100 control messages at once. */
+/** A greeting is repeated on this many streams. Servers abort a client that sends 100 control messages at once. */
 const maxGreetedStreams = 16;
 
 /** What was sent since the last fence, and so may still be overtaken by a message of another stream. */

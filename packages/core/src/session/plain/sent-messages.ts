@@ -38,7 +38,7 @@ export class SentMessages {
   /** By stream, the number of messages before the first kept one. */
   readonly #releasedCounts = new Map<number, number>();
   #readCounts: ReadonlyMap<number, number> = new Map();
-  /** 'requested' until the element's welcome, which may be lost and retransmitted. Older elements never send one. */
+  /** 'requested' until the element's welcome, which may be lost and retransmitted. RSPLIB's elements never send one. */
   #receipts: 'none' | 'requested' | 'promised' = 'none';
   #isAnswered = false;
 

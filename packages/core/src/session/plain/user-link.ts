@@ -11,7 +11,7 @@ import { isWantedElement, noticeMessage } from '../session-notices.ts';
 type UserKind =
   /** The user has sent nothing yet. It is sent notices, which do no harm if it does not know them. */
   | 'unknown'
-  /** The user has begun without asking for receipts, as RSPLIB, earlier releases and clients of calls do. It is sent no notices. */
+  /** The user has begun without asking for receipts, as RSPLIB and clients of calls do. It is sent no notices. */
   | 'plain'
   | 'wants-receipts';
 
@@ -106,7 +106,7 @@ export class UserLink {
 
   sendRejection(code: number, unreadCount: number): void {
     const receipts = this.wantsReceipts ? [causeOfNotice(this.#receipt('closed', unreadCount))] : [];
-    if (!this.wantsReceipts) this.#sender.setGreeting(undefined); // released clients of calls warn of a welcome
+    if (!this.wantsReceipts) this.#sender.setGreeting(undefined); // clients of calls expect no welcome
     this.sendInOrder({ type: 'error', causes: [{ code, data: new Uint8Array(0) }, ...receipts] });
   }
 

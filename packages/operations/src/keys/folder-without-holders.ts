@@ -1,4 +1,5 @@
-// Release 0.2 noted neither unfinished runs nor who has got a state key. The credentials that it has left tell both.
+// Reads a stored key folder whose authority.json has no `holders`. That format notes neither unfinished runs nor who has got a state
+// key, but the credentials in the folder tell both.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { AccessRules } from '@rserpool/core';
@@ -9,13 +10,17 @@ import { textIn } from './key-files.ts';
 import type { RotatedSecret } from './key-report.ts';
 
 /** Adds what such an authority lacks. @param rules those of the present run */
-export function completeEarlierAuthority(authority: Authority, folder: string, rules: AccessRules): void {
+export function deriveHoldersAndUnfinishedRun(
+  authority: Authority,
+  folder: string,
+  rules: AccessRules,
+): void {
   const keysIn = (name: string): string[] =>
     textIn(join(folder, name), credentialFiles.stateKey)?.trim().split(',') ?? [];
   authority.holders = [];
   for (const name of readdirSync(folder)) noteHolder(authority, name, keysIn(name));
   // The folder of a revoked identity may be gone, but the others have the rules as they were.
-  const before = earlierRules(folder, rules);
+  const before = storedRules(folder, rules);
   for (const identity of before?.identities ?? [])
     noteHolder(authority, identity, stateKeysOf(authority, before?.servedBy(identity) ?? []));
 
@@ -39,7 +44,7 @@ export function completeEarlierAuthority(authority: Authority, folder: string, r
     };
 }
 
-function earlierRules(folder: string, rules: AccessRules): AccessRules | undefined {
+function storedRules(folder: string, rules: AccessRules): AccessRules | undefined {
   for (const identity of rules.identities) {
     try {
       return new AccessRules(textIn(join(folder, identity), credentialFiles.access) ?? '');
