@@ -139,7 +139,7 @@ describe('a registrar, two elements and their users', () => {
     ping.kill('SIGINT');
     expect((await ping.end()).code).toBe(ExitCode.ok); // interrupted, but nothing was lost
     const { stdout } = await runHere(['dump', registrar.enrp]);
-    expect(stdout).toMatch(/^registrar 0x00000abc: 2 pools, 2 elements \(2 own\), \d peers\n/);
+    expect(stdout).toMatch(/^registrar 0x00000abc: 2 pools, 2 servers \(2 own\), \d peers?\n/);
     expect(stdout).toMatch(
       /\nEchoPool +0x00000011 +weighted-round-robin weight=3 +0x00000abc \(this\) +300s +sctp\/127\.0\.0\.1:\d+\+control /,
     );

@@ -33,14 +33,12 @@ describe.skipIf(lacks(missingLinux('util-linux'), missingProgram('script')))('in
     expect(registrar.stdout).not.toContain('info');
   });
 
-  test('dump counts in plain words, and keeps the words that scripts match for a pipe', async () => {
+  test('dump counts in the same words as in a pipe', async () => {
     const { asap, enrp } = await startRegistrar('--id', '0xa1');
     await new CliProcess(['serve', 'echo', '--json', '--registrar', asap]).event('ready');
     const { stdout } = await new CliProcess(['dump', enrp], inTerminal).end();
-    expect(stdout).toMatch(/^registrar 0x000000a1: 1 pool, 1 server \(1 own\), 0 peers\s/);
-    expect((await runCli(['dump', enrp])).stdout).toMatch(
-      /^registrar 0x000000a1: 1 pools, 1 elements \(1 own\), 0 peers\n/,
-    );
+    for (const text of [stdout, (await runCli(['dump', enrp])).stdout])
+      expect(text).toMatch(/^registrar 0x000000a1: 1 pool, 1 server \(1 own\), 0 peers\s/);
   });
 
   test.each(['q', '\u0003'])('top shows what happens until %j, and cleans up', async (key) => {
@@ -85,17 +83,24 @@ test('top fits its screen: each pool gets the same room, and shows its busiest s
   expect(shown).toEqual(['A9', 'A7', 'A5', 'B9', 'B7', 'B5']);
 });
 
-test('the printed table of top has errors and latency behind the columns of 0.3', () => {
+test('top prints the same table in a pipe as in a wide terminal', () => {
   const about = { host: 'web', version: '', labels: '', owner: '', certificateExpiry: '', isDrained: false };
   const element: ComponentView = {
     ...{ name: 'a', title: 'a', kind: 'element', pool: 'P', state: 'works', verbs: [], detail: '' },
-    server: { ...about, state: 'serving', stateText: 'serving', reason: '', errors: '0 %', latency: '3 ms' },
+    server: {
+      ...about,
+      state: 'serving',
+      stateText: 'serving',
+      reason: '',
+      errors: '0 %',
+      latency: '3 ms',
+      sessions: 2,
+    },
   };
   const view = { nowMs: 0, components: [element], notes: [], totals: [] };
-  expect(topScreen(view, { columns: Infinity, rows: Infinity }).join()).toMatch(
-    /HOST +STATE +ERRORS +LATENCY/,
-  );
-  expect(topScreen(view, { columns: 80, rows: 24 }).join()).toMatch(/ERRORS +LATENCY +HOST/);
+  const printed = topScreen(view, { columns: Infinity, rows: Infinity });
+  expect(printed.join()).toMatch(/POOL +SERVER +ERRORS +LATENCY +SESSIONS +HOST +STATE/);
+  expect(topScreen(view, { columns: 80, rows: 24 })).toEqual(printed);
 });
 
 test('top shows a sick server before many drained ones, and all totals, on a small screen', () => {

@@ -39,7 +39,7 @@ export const dumpCommand = defineCommand({
     try {
       const view = await registrar.read({ mayBecomePeer: true });
       if (settings.json) output.json({ address, ...view });
-      else printView(view, output, process.stdout.isTTY);
+      else printView(view, output);
     } finally {
       await registrar.close();
     }

@@ -9,8 +9,8 @@ import { counted } from '@rserpool/web/events';
 import { idText, policyText, type PoolElementParameter, poolHandleText, transportText } from '@rserpool/wire';
 import type { Output } from './output.ts';
 
-/** Prints readable tables. @param isTerminal elsewhere, the first line keeps the fixed words that scripts match */
-export function printView(view: RegistrarView, output: Output, isTerminal: boolean): void {
+/** Prints readable tables. */
+export function printView(view: RegistrarView, output: Output): void {
   const elementCount = view.pools.reduce((count, pool) => count + pool.elements.length, 0);
   const owned = view.pools.flatMap(({ elements }) =>
     elements.filter((element) => isOwn(view, element)),
@@ -18,9 +18,7 @@ export function printView(view: RegistrarView, output: Output, isTerminal: boole
   const unfit = stateCounts(view.servers.filter((server) => !isFit(server)));
   const besides = unfit.map(([state, count]) => `${count} ${state}`).join(', ');
   const [pools, peers] = [view.pools.length, view.peers.length];
-  const counts = isTerminal
-    ? `${counted(pools, 'pool')}, ${counted(elementCount, 'server')} (${owned} own), ${counted(peers, 'peer')}`
-    : `${pools} pools, ${elementCount} elements (${owned} own), ${peers} peers`;
+  const counts = `${counted(pools, 'pool')}, ${counted(elementCount, 'server')} (${owned} own), ${counted(peers, 'peer')}`;
   output.line(`registrar ${idText(view.registrarId)}: ${counts}${besides && `; besides them ${besides}`}`);
   if (view.servers.length > 0) {
     output.line('');

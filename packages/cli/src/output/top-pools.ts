@@ -45,14 +45,9 @@ export function poolTable(
   columns: number,
   rows: number,
 ): readonly string[] {
-  const isPrinted = columns === Infinity;
-  // Scripts read the printed table, so it gets no new column from what servers report.
-  const sessions = new Map([
-    ...(isPrinted ? [] : sessionsOfServers(components)),
-    ...sessionsOfUsers(components),
-  ]);
+  const sessions = new Map([...sessionsOfServers(components), ...sessionsOfUsers(components)]);
   const linesWithout = (omitted: readonly Omission[], space: number): readonly string[] =>
-    tableLines(poolRows(components, sessions, space, omitted), omitted, isPrinted);
+    tableLines(poolRows(components, sessions, space, omitted), omitted);
   const fits = (lines: readonly string[]): boolean => lines.every(({ length }) => length <= columns);
   const whole = linesWithout([], rows - 1);
   if (fits(whole)) return whole.slice(0, Math.max(0, rows));
@@ -70,13 +65,10 @@ export function poolTable(
   return [...lines.slice(0, Math.max(0, rows - 1)), ...note].slice(0, Math.max(0, rows));
 }
 
-function tableLines(rows: readonly Row[], omitted: readonly string[], isPrinted: boolean): readonly string[] {
+function tableLines(rows: readonly Row[], omitted: readonly string[]): readonly string[] {
   const shown = titles.filter(
     (title, column) => column < 2 || (!omitted.includes(title) && rows.some((row) => Boolean(row[title]))),
   );
-  // Scripts read the printed table, whose released columns keep their places.
-  const isLast = (title: Title): number => Number(title === 'ERRORS' || title === 'LATENCY');
-  if (isPrinted) shown.sort((one, other) => isLast(one) - isLast(other));
   const cells = rows.map((row) => shown.map((title) => row[title] ?? ''));
   return tableText(shown, cells).split('\n');
 }
