@@ -7,9 +7,8 @@ export function isSctpDeclarationFile(path: string): boolean {
 }
 
 /**
- * Reads a declaration file as users get it. SCTP's files lose their members with the tag `internal`, unless the words "but released"
- * follow it. The compiler's option `stripInternal` would remove those too, and would hide internal members from the other packages of
- * the workspace.
+ * Reads a declaration file as users get it. SCTP's files lose their members with the tag `internal`. The compiler's option
+ * `stripInternal` would also hide them from the other packages of the workspace.
  */
 export function publishedDeclarations(path: string): string {
   const text = readFileSync(path, 'utf8');
@@ -24,9 +23,7 @@ export function publishedDeclarations(path: string): string {
 /** In the order of the text. */
 function unpublishedMembers(node: ts.Node): ts.Node[] {
   if (ts.isClassElement(node) || ts.isTypeElement(node)) {
-    const tag = ts.getJSDocTags(node).find(({ tagName }) => tagName.text === 'internal');
-    const isReleased = ts.getTextOfJSDocComment(tag?.comment)?.startsWith('but released') === true;
-    if (tag !== undefined && !isReleased) return [node];
+    if (ts.getJSDocTags(node).some(({ tagName }) => tagName.text === 'internal')) return [node];
   }
   return node.getChildren().flatMap(unpublishedMembers);
 }

@@ -115,7 +115,7 @@ export type {
   UdpTransport,
 } from '@rserpool/wire';
 
-// Plumbing, marked @internal where it is declared. Releases have exported it, so it stays.
+// Plumbing for the other packages of this repository, marked @internal where it is declared.
 export { portWithoutBrackets } from './network/address.ts';
 export { parseLabels } from './options/labels.ts';
 export { logLine } from './log.ts';

@@ -1,6 +1,4 @@
 // `@rserpool/pool/internal`: plumbing for the other packages of this repository. It is not published, so it may change freely.
-export { rulesOf } from './compatibility/switch.ts';
-export type { RuleTable, SwitchOptions } from './compatibility/switch.ts';
 export { formatThrown } from './format-thrown.ts';
 export { guarded, guardedLog } from './guarded.ts';
 export { createHttpServer, listenHttp, sendAnswer, serveHttp, textAnswer } from './http/http-server.ts';
@@ -36,16 +34,11 @@ export {
   wrongArgument,
 } from './options/check-options.ts';
 export type { Check, Checks, Given, OrUndefined } from './options/check-options.ts';
-export { clientChecks, networkChecks, noCompatibility } from './options/client-options.ts';
+export { clientChecks, networkChecks } from './options/client-options.ts';
 export { describeText, describeType, looksSecret } from './options/describe-value.ts';
-export {
-  compatibilityOf,
-  elementVariables,
-  withClientEnvironment,
-  withEnvironment,
-} from './options/environment.ts';
+export { elementVariables, withClientEnvironment, withEnvironment } from './options/environment.ts';
 export { checkLabels, serverLabels } from './options/labels.ts';
-export { badReportsAdvice, rejectRemovedOption, rejectRemovedVariable } from './options/removed-options.ts';
+export { badReportsAdvice, rejectRemovedVariable } from './options/removed-options.ts';
 export {
   emptyGuardText,
   isEmptyGuard,

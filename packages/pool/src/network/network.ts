@@ -51,8 +51,6 @@ export interface NetworkOptions extends TransportOptions, PathOptions {
   readonly scope?: string;
   /** Whether environment variables such as RSERPOOL_REGISTRAR and RSERPOOL_CREDENTIAL give the defaults. Default: true. */
   readonly environment?: boolean;
-  /** @internal Only `rserpool/rpc` passes it, with a value that is no error. */
-  readonly compatibility?: '0.1' | '0.2';
   /**
    * Forces one message format on all peers: that of the RFCs, or the variant of RSPLIB, the implementation in C++. Set 'rfc' to work with a
    * third implementation. Default: each peer is answered in the format that it uses.

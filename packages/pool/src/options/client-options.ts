@@ -18,7 +18,6 @@ import {
   text,
 } from './check-options.ts';
 import type { Check, Checks, OrUndefined } from './check-options.ts';
-import { rejectRemovedOption } from './removed-options.ts';
 import type { Network, NetworkOptions } from '../network/network.ts';
 import type { TlsFiles } from '../security/tls-files.ts';
 import { pathChecks } from '../network/path-options.ts';
@@ -57,13 +56,9 @@ export function registrarPlaces({ registrars = ['127.0.0.1'] }: ClientOptions, n
 /** A setting that protects something. White space is what a template leaves of a lost value. */
 const guard = check('a text that is not empty', (value) => typeof value === 'string' && value.trim() !== '');
 
-/** The one value of `compatibility` that is no error. `rserpool/rpc` passes it. */
-export const noCompatibility = 'none' as NonNullable<NetworkOptions['compatibility']>;
-
 /** Checks for the options that every component has. */
 export const networkChecks: Checks<NetworkOptions> = {
   log: callback,
-  compatibility: (value) => (value === noCompatibility ? undefined : rejectRemovedOption('compatibility')),
   profile: oneOf(['rfc', 'rsplib']),
   timing: numbersLike(defaultTransportTiming),
   transport: oneOf(transportNames),

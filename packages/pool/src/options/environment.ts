@@ -83,14 +83,6 @@ export function withClientEnvironment<Given extends Options>(options: Given, mor
   return withEnvironment(options, { ...clientVariables, ...more });
 }
 
-/** @throws RSerPoolError invalid-argument if the option or the variable is set */
-export function compatibilityOf(options: Options): Options['compatibility'] {
-  if (options.compatibility !== undefined)
-    networkChecks.compatibility(options.compatibility, 'compatibility');
-  rejectRemovedVariable(options);
-  return undefined;
-}
-
 /**
  * The port of a server whose options name no address. No command reads these variables, whereas RSERPOOL_LISTEN may be meant for a proxy.
  * @returns 0 for any port

@@ -31,7 +31,7 @@ export function misspeltVariableTexts(wanted: readonly string[], known: readonly
 
 /** Emits each of {@link misspeltVariableTexts} as a warning of the process, once. @internal */
 export function warnAboutMisspeltVariables(wanted: readonly string[], known: readonly string[] = []): void {
-  for (const text of misspeltVariableTexts(wanted, known)) warnOnce(text, 'Warning');
+  for (const text of misspeltVariableTexts(wanted, known)) warnOnce(text);
 }
 
 /** The two parts are compared separately, since the long common prefix would make any two short names look alike. */

@@ -4,13 +4,13 @@ import { emitWarning } from '@rserpool/transport';
 /** The warnings that were given. Tests clear it. */
 export const warned = new Set<string>();
 
-export function warnOnce(text: string, type = 'DeprecationWarning'): void {
+export function warnOnce(text: string): void {
   if (warned.has(text)) return;
   warned.add(text);
-  emitWarning(`rserpool: ${text}`, type);
+  emitWarning(`rserpool: ${text}`, 'Warning');
 }
 
 /** Programs share one object of settings between servers and clients. */
 export function ignoreSpare(owner: string, name: string): void {
-  warnOnce(`${owner} has no option '${name}', and ignores it`, 'Warning');
+  warnOnce(`${owner} has no option '${name}', and ignores it`);
 }

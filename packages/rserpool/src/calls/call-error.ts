@@ -84,10 +84,7 @@ export class CallError extends Error {
   ) {
     super(message, 'cause' in options ? { cause: options.cause } : {});
     if (typeof code !== 'string')
-      warnOnce(
-        "the code of a CallError must be a string, such as 'not-found'; callers get 'failed' instead",
-        'Warning',
-      );
+      warnOnce("the code of a CallError must be a string, such as 'not-found'; callers get 'failed' instead");
     this.code = code;
     this.data = options.data;
     this.#done = options.done;

@@ -46,7 +46,6 @@ export function replacingReloaded(
   if (others.some((other) => !old.includes(other) && mayBeReload(other.origin, origin)))
     warnOnce(
       `${origin.file} serves pool '${pool}' again. If it was reloaded, its old code still gets calls: drain the old server first`,
-      'Warning',
     );
   // The old ones go first, since they may hold the port, or have another policy.
   const starting = old.length === 0 ? start() : Promise.all(old.map(({ drain }) => drain())).then(start);

@@ -51,7 +51,7 @@ describe.each(Object.entries(entries))('%s', (name, start) => {
     [{ unwind: false }, "there is no option 'unwind'"],
     [{ strictHooks: true }, "there is no option 'strictHooks'"],
     [{ moveAfterEachCall: true }, "there is no option 'moveAfterEachCall'"],
-    [{ compatibility: '0.2' }, "there is no option 'compatibility'"],
+    [{ compatibility: '0.2' }, 'compatibility: removed in 1.0. Remove it while you still run 0.8.0'],
     [{ callerHeaders: [] }, "the option 'owner'"],
     [{ cookies: 'plain' }, "there is no option 'cookies'"],
   ])('rejects %o', async (options, text) => {

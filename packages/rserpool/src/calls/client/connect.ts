@@ -17,7 +17,7 @@ import { sessionOf } from './session-of.ts';
 import type { ResumeOptions } from './session-of.ts';
 
 /** Options of {@link connect}; all are optional. */
-export interface ConnectOptions extends Omit<PoolUserOptions, 'compatibility'> {
+export interface ConnectOptions extends PoolUserOptions {
   /**
    * The timeout of calls that have no `timeoutMs` of their own. It includes waiting for a registrar and a server, and any failover, so keep
    * it above `silenceTimeoutMs`. It counts from the last recorded step, and does not apply to streams. Default: 10,000.
