@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { build, type BuildOptions, type Plugin } from 'esbuild';
+import { build, type BuildOptions } from 'esbuild';
 import { splitBarrels } from './split-barrels.ts';
 
 /** Source files by the name of their bundle. */
@@ -69,28 +69,11 @@ export async function bundleLibrary(
     writeFileSync(join(outdir, `${name}.cjs`), `module.exports = require('./library.cjs')['${name}']();\n`);
 }
 
-/**
- * Writes NAME.js, which a page can also load without a bundler, and NAME.cjs. Pages may copy browser.js alone, so it imports nothing.
- * rpc-browser.js imports it, so that a page with both has each class and session once.
- */
+/** Writes NAME.js, which imports nothing, so that a page can also load it without a bundler, and NAME.cjs. */
 export async function bundleBrowser(name: string, file: string, outdir: string): Promise<void> {
   const options: BuildOptions = { platform: 'browser', target: 'es2022', entryPoints: { [name]: file } };
-  await buildWithMaps(outdir, {
-    ...options,
-    format: 'esm',
-    minify: true,
-    plugins: [browserIn('./browser.js')],
-  });
-  await buildWithMaps(outdir, { ...options, ...commonJs, plugins: [browserIn('./browser.cjs')] });
-}
-
-/** Leaves imports of the entry `rserpool/browser` to its own bundle. */
-function browserIn(path: string): Plugin {
-  return {
-    name: 'shared-browser-entry',
-    setup: (builder) =>
-      builder.onResolve({ filter: /^\.\.\/browser\.ts$/ }, () => ({ path, external: true })),
-  };
+  await buildWithMaps(outdir, { ...options, format: 'esm', minify: true });
+  await buildWithMaps(outdir, { ...options, ...commonJs });
 }
 
 /**

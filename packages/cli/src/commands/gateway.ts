@@ -50,7 +50,7 @@ export const gatewayCommand = defineCommand({
   ],
   notes: [
     'POST /v1/pools/POOL/METHOD      a call; send the header RSerPool-Session back to continue its session',
-    'POST /v1/calls/POOL/METHOD      a call with {"input":...,"session":...}, as rserpool/browser makes it',
+    'POST /v1/calls/POOL/METHOD      a call with {"input":...,"session":...}, as rserpool/rpc/browser makes it',
     'GET  /v1/pools                  the pools that were named at the start',
     "GET  /v1/pools/POOL/servers     each server's address, host, port, protocol, policy and labels",
     "GET  /v1/pools/POOL/select      one server, by the pool's policy; ?exclude=ADDRESS skips a server",

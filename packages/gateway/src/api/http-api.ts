@@ -139,10 +139,6 @@ function callersOf({ forwardHeaders = [], callerHeaders = [] }: CallerOptions): 
   return new Callers(
     // The command passes an empty list if the flag is absent.
     { forwardHeaders, callerHeaders: callerHeaders.length > 0 ? callerHeaders : undefined },
-    {
-      forwardHeaders: '--forward-header',
-      callerHeaders: '--caller-header',
-      example: '--caller-header cookie:sid',
-    },
+    '--forward-header',
   );
 }

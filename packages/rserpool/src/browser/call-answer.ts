@@ -9,8 +9,8 @@ export interface CallOutput {
   next(): Promise<IteratorResult<unknown, unknown>>;
   /** The application iterates the answer, so it expects a stream. */
   onIterated(): void;
-  /** A loop is about to get the result of a call that is no stream. @throws CallError to prevent that */
-  onResultIterated(): void;
+  /** For a loop over the answer of a call that has returned a value. */
+  notAStreamError(): Error;
   /** @param isAtItem the reader has got an item, and has not asked for the next one */
   leave(isAtItem: boolean): Promise<void>;
 }
@@ -27,11 +27,10 @@ export function answerOf(call: CallOutput, onUnread?: () => void): Answer {
     async next() {
       isAtItem = false;
       const { value: result } = await start;
-      // The result of a method that is no stream is its only item.
-      const yieldsResult = isFirstRead && result !== undefined;
+      const isResult = isFirstRead && result !== undefined;
       isFirstRead = false;
-      if (yieldsResult) call.onResultIterated();
-      const next = yieldsResult ? { done: false, value: result } : await call.next();
+      if (isResult) throw call.notAStreamError();
+      const next = await call.next();
       isAtItem = next.done !== true;
       return next;
     },

@@ -20,8 +20,8 @@ export class CallError extends Error {
   /** Details of the failure, such as the `data` that the handler passed, or the schema's issues for 'invalid-input'. */
   declare readonly data: unknown;
   /**
-   * Whether the call completed despite this error. Undefined if the outcome is unknown, so the call may have had side effects. Apart
-   * from checkpoints, a failed call leaves the session state unchanged.
+   * Whether the call completed despite this error. Undefined if the outcome is unknown, so the call may have had side effects. A failed
+   * call leaves the session state unchanged.
    */
   declare readonly done: Promise<boolean | undefined>;
   /** The method of the call. */

@@ -2,7 +2,7 @@
 import { decodeFrame } from './frames.ts';
 import type { Frame, WireError } from './frames.ts';
 import type { HttpClient } from './http-client.ts';
-import { eventType, frameType } from './protocol.ts';
+import { eventType, overloadedType } from './protocol.ts';
 import type { Lookup, PageRequest } from './protocol.ts';
 import { networkFailure, redactUrls, redirectFailure, RequestFailure } from './request-failure.ts';
 import { retryAfterMsOf } from './retry-policy.ts';
@@ -31,7 +31,6 @@ export async function* exchange(
   const response = await watch(http.post(url, body, signal), body.length * uploadMsPerCharacter);
   const { status, headers } = response;
   const type = headers.get('content-type') ?? '';
-  const hasOldFormat = type.startsWith(frameType);
 
   if (status > 501)
     throw new RequestFailure(statusText(status, url), {
@@ -40,22 +39,31 @@ export async function* exchange(
       retryAfterMs: retryAfterMsOf(headers),
       durationMs: performance.now() - startMs,
     });
-  // A gateway of 0.3 takes a lookup for a bad request.
-  if (request === undefined && (hasOldFormat || status === 400)) {
-    yield { type: 'miss', miss: 'elsewhere' };
+  if (type.startsWith(overloadedType) && response.body) {
+    yield request === undefined
+      ? { type: 'miss', miss: 'elsewhere' }
+      : await readOverloaded(response.body, url, watch);
     return;
   }
-  if (hasOldFormat && (request?.journal !== undefined || request?.token?.startsWith('s3') === true))
-    throw new RequestFailure(
-      'the gateway is overloaded, or too old for this session, which needs rserpool 0.4 or later',
-      {
-        type: 'network',
-      },
-    );
-  if (!(hasOldFormat || type.startsWith(eventType)) || !response.body)
+  if (!type.startsWith(eventType) || !response.body)
     throw await watch(rejectionOf(response, url, request?.tries === 0));
   http.onRelayResponse(response);
   yield* readFrames(response.body, watch);
+}
+
+/** @throws RequestFailure for any other frame, which only a gateway of 0.3 sends with this type */
+async function readOverloaded(body: ReadableStream, url: string, watch: Watch): Promise<Frame> {
+  for await (const frame of readFrames(body, watch)) {
+    if (frame.type === 'overloaded') return frame;
+    const message = `${redactUrls(url)} runs a release of rserpool before 0.8.0. Upgrade that gateway.`;
+    throw new RequestFailure(message, {
+      type: 'rejected',
+      status: 200,
+      retryAfterMs: 0,
+      error: { code: 'old-server', message },
+    });
+  }
+  throw new RequestFailure('the response was cut off', { type: 'network' });
 }
 
 async function* readFrames(body: ReadableStream, watch: Watch): AsyncGenerator<Frame> {

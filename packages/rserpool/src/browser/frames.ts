@@ -44,7 +44,7 @@ export interface OverloadedFrame {
   readonly error: WireError;
 }
 
-/** The client applies an update atomically. So an item and its checkpoint, or a result and its token, share one. */
+/** The client applies an update atomically. So an item and its position, or a result and its token, share one. */
 export type Update = StateUpdate & StreamUpdate & StepsUpdate & LossUpdate & CallEnd;
 
 interface StateUpdate {

@@ -1,7 +1,7 @@
 import { originQuery, requestType } from './protocol.ts';
 import type { Lookup } from './protocol.ts';
 import { networkFailure, redirectFailure } from './request-failure.ts';
-import type { PageOptions } from './types.ts';
+import type { PageOptions } from './options.ts';
 
 /** A request that any relay answers, and that has no effect. */
 const probeBody = JSON.stringify({ run: '' } satisfies Lookup);

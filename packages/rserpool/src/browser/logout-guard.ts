@@ -1,6 +1,6 @@
 import { StoredEntry } from './stored-entry.ts';
 import { sleep } from './timers.ts';
-import type { SessionStore } from './types.ts';
+import type { SessionStore } from './options.ts';
 import { holdShared, logoutLockOf, markOutdated } from './web-locks.ts';
 import type { Locks } from './web-locks.ts';
 

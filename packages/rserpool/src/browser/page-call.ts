@@ -9,16 +9,17 @@ import { CallTimeout } from './call-timeout.ts';
 import type { Update, WireError } from './frames.ts';
 import { mayBeOffline } from './http-client.ts';
 import { borrowJournal } from './keyed-journals.ts';
+import { checkCall } from './options.ts';
+import type { CallOptions } from './options.ts';
 import type { PageLink } from './page-link.ts';
-import type { PageRules } from './page-rules.ts';
 import { PageSession } from './page-session.ts';
+import { notAStream } from './protocol.ts';
 import { RemoteRun } from './remote-run.ts';
 import { RequestFailure } from './request-failure.ts';
 import { RetryPolicy } from './retry-policy.ts';
 import type { RetryDecision } from './retry-policy.ts';
 import type { StoredCall, StoredEntry } from './stored-entry.ts';
 import { sleep } from './timers.ts';
-import type { CallOptions } from './types.ts';
 import { UnloadGuard } from './unload-guard.ts';
 
 const defaultTimeoutMs = 10_000;
@@ -26,7 +27,6 @@ const defaultTimeoutMs = 10_000;
 /** Where calls go. */
 export interface Target {
   readonly url: string;
-  readonly rules: PageRules;
   readonly link: PageLink;
   readonly group: CallGroup;
   readonly session: PageSession | undefined;
@@ -113,8 +113,9 @@ export class PageCall implements CallOutput {
     this.#timeout.cancelDefault();
   }
 
-  onResultIterated(): void {
-    this.#target.rules.onResultIterated(this.#method);
+  notAStreamError(): CallError {
+    const method = this.#method;
+    return new CallError('not-data', `${method}: ${notAStream}`, { done: Promise.resolve(true), method });
   }
 
   async leave(isAtItem: boolean): Promise<void> {
@@ -173,13 +174,12 @@ export class PageCall implements CallOutput {
 
   #encodeCall(options: CallOptions): StoredCall {
     const spec = this.#spec;
-    const { rules } = this.#target;
     try {
-      rules.checkCall(this.#method, options, spec.purpose === 'resume');
+      checkCall(options, spec.purpose === 'resume');
       if (spec.purpose !== 'call') return spec.call;
       return {
         method: spec.method,
-        input: textOfValue(spec.input, 'input', rules.instances),
+        input: textOfValue(spec.input, 'input', 'reject'),
         key: options.key,
         id: randomName(),
       };
@@ -202,7 +202,6 @@ export class PageCall implements CallOutput {
       hasState: session !== undefined,
       purpose,
       call,
-      ended,
     });
     return this.#record;
   }

@@ -1,5 +1,5 @@
 import { HttpClient } from './http-client.ts';
-import type { PageOptions } from './types.ts';
+import type { PageOptions } from './options.ts';
 
 /** Lookups in one search for a run, each of which a load balancer may send anywhere: at first, after a success, and at least. */
 export const searchLookups = { first: 8, proven: 32, fewest: 2 };

@@ -1,11 +1,10 @@
 import { isBuiltIn } from './built-in-storage.ts';
-import { warnOnce } from './check-options.ts';
 import { LogoutGuard } from './logout-guard.ts';
 import type { Channel } from './logout-guard.ts';
+import type { SessionOptions, SessionStore } from './options.ts';
 import { StoredEntry } from './stored-entry.ts';
 import type { Head } from './stored-entry.ts';
 import { sleep } from './timers.ts';
-import type { SessionOptions, SessionStore } from './types.ts';
 import { logoutLockOf, markOutdated } from './web-locks.ts';
 import type { Locks } from './web-locks.ts';
 
@@ -29,7 +28,6 @@ const page = globalThis as unknown as {
 };
 const sharedByStorage = new WeakMap<SessionStore, Map<string, Shared>>();
 const lookAgainMs = 5;
-const tokenPrefix = /^s\d\./;
 const tokenWithJournal = /^(s2\.[^.]+|s3\.[^.]+\.[^.]+)\.(.+)/;
 
 /** One user's access to a session: its turns, and what others have done to it meanwhile. */
@@ -37,24 +35,18 @@ export class PageSession {
   readonly entry: StoredEntry;
   /** Counts the changes of the state, whoever has made them. */
   changes = 0;
-  /** Tells when the call in the head has stopped; undefined if another session or page has made it. */
-  checkpointed: AbortSignal | undefined;
   readonly #name: string;
   readonly #shared: Shared;
   readonly #locks: Locks | undefined;
-  /** Replaces the entry at the first turn. */
+  /** Becomes the entry at the first turn. Such a session has no storage. */
   #from: string | undefined;
-  /** The session was opened with `from` while the storage had no entry. */
-  readonly #expectsNoEntry: boolean;
 
   constructor(url = '', { from, storage, name = url }: SessionOptions = {}) {
     this.entry = new StoredEntry(storage, name);
     this.#name = name;
     this.#from = from ?? undefined;
-    this.#expectsNoEntry = this.#from !== undefined && isMissing(this.entry);
     this.#shared = storage ? sharedOf(storage, name) : { removals: 0, onClear: new Set() };
-    this.#locks =
-      storage && page.document && !isBuiltIn(storage, 'sessionStorage') ? page.navigator?.locks : undefined;
+    this.#locks = storage && page.document ? page.navigator?.locks : undefined;
   }
 
   /** Grows when the entry is removed, as at a logout. What was begun before must not go on in the next user's session. */
@@ -110,7 +102,6 @@ export class PageSession {
     this.entry.read();
     const { head } = this.entry;
     if (head !== before && versionOf(head) !== versionOf(before)) this.changes++;
-    if (head.position !== before.position) this.checkpointed = undefined;
   }
 
   write(head: Head, isChange = false, beginsJournal = false): void {
@@ -140,22 +131,13 @@ export class PageSession {
   }
 
   #beginFrom(from: string): void {
-    if (typeof from.trim !== 'function')
-      throw new TypeError(`from: expected the string from 'await session.save()', got ${typeof from}`);
     const head = this.entry.parse(from);
     const [, token = head.token, journal] = tokenWithJournal.exec(head.token) ?? [];
-    const bare = { ...head, token, steps: undefined };
+    const bare = { token };
     if (head.steps)
       throw new TypeError(
         "from: expected a token from 'save', got a storage entry, which lacks the journal of its unfinished call",
       );
-    const isReplaced = this.entry.head.token !== '' && this.entry.head.token !== token;
-    if (this.entry.head.steps && journal !== this.entry.journal.join('.'))
-      warnOfReplacement('that had an unfinished call, whose side effects may now happen twice');
-    else if (isReplaced && !tokenPrefix.test(token))
-      warnOfReplacement('with a text that is not a session token');
-    else if (isReplaced && this.#expectsNoEntry)
-      warnOfReplacement('that another tab or component had started in the meantime');
     this.write(bare, true);
     if (journal) {
       this.write({ ...bare, steps: {} });
@@ -163,20 +145,6 @@ export class PageSession {
     }
     this.#from = undefined;
     this.read();
-  }
-}
-
-function warnOfReplacement(details: string): void {
-  warnOnce(
-    `'from' has replaced a stored session ${details}. Import a token once, such as at login, and omit 'from' everywhere else.`,
-  );
-}
-
-function isMissing(entry: StoredEntry): boolean {
-  try {
-    return entry.id === undefined;
-  } catch {
-    return false; // the first call reports the storage's error
   }
 }
 

@@ -9,8 +9,11 @@ export const eventType = 'text/event-stream';
 export const sameWhole = '=';
 /** The query of a request that only asks whether its origin is allowed. Any page may read the refusal. */
 export const originQuery = '?origin';
-/** As rserpool 0.3 has it: one frame on each line. */
-export const frameType = 'application/vnd.rserpool.frames';
+/**
+ * The type of a response that is only an `overloaded` frame, on one line. The relay has not read the request, which may be a lookup. In an
+ * event, a page of 0.8.0 would take that frame to mean that its call has not been made.
+ */
+export const overloadedType = 'application/vnd.rserpool.frames';
 
 /** The body of `POST /v1/calls/POOL/METHOD`. */
 export interface PageRequest {
@@ -24,21 +27,21 @@ export interface PageRequest {
   readonly key?: string | undefined;
   /** From the last frame that the page has used. */
   readonly position?: string | undefined;
-  /** The last ones that a frame has brought. Browser clients before 0.7 send none. */
+  /** The last ones that a frame has brought. */
   readonly prefixes?: string | undefined;
   /** Until the deadline; null if there is none. */
   readonly leftMs?: number | null | undefined;
   /** The application has set the deadline, so it also holds for a stream. */
   readonly firm?: boolean | undefined;
-  /** Drawn at random for each request. Pages of 0.3 send none, and know nothing of what follows. */
-  readonly run?: string | undefined;
+  /** Drawn at random for each request. Lookups find the run by it. */
+  readonly run: string;
   /** The segments of the unfinished call, with dots between them. Empty if this call cannot be that one. */
   readonly journal?: string | undefined;
   /** The reader has left that call at `position`. */
   readonly leaves?: boolean | undefined;
   /** The page does not expect its lookups to find this relay again. */
   readonly roams?: boolean | undefined;
-  /** How much the journal may grow while the page still prefers resending the call to searching. Pages of 0.4 send none of what follows. */
+  /** How much the journal may grow while the page still prefers resending the call to searching. */
   readonly resendBytes?: number | undefined;
   /** A lookup of this call has reached another relay, and the page has resent the call. */
   readonly moved?: boolean | undefined;
@@ -46,7 +49,7 @@ export interface PageRequest {
   readonly replaces?: string | undefined;
   /** An earlier run of this call was lost, so a server may have logged the call as unfinished. */
   readonly interrupted?: boolean | undefined;
-  /** The last ones that a frame has brought. Browser clients before 0.8 send none. */
+  /** The last ones that a frame has brought. */
   readonly losses?: LossCounts | undefined;
 }
 

@@ -33,7 +33,7 @@ type RunState =
  */
 export class RemoteRun {
   readonly #link: PageLink;
-  readonly #request: PageRequest & Lookup;
+  readonly #request: PageRequest;
   readonly #closing = new AbortController();
   readonly #endpoint: Endpoint;
   /** The paused run that this one replaces. If the request is too large for a proxy, this continues that run instead. */
@@ -51,8 +51,9 @@ export class RemoteRun {
   /** False while the call is new, and every lookup has missed. Its server then has no interruption to report. */
   #mayHaveStartedSteps: boolean;
 
-  constructor(link: PageLink, url: string, request: PageRequest & Lookup, previous: RemoteRun | undefined) {
-    const { maxResendBytes = 100_000 } = link.options;
+  constructor(link: PageLink, url: string, request: PageRequest, previous: RemoteRun | undefined) {
+    // By default no healthy call is resent: that would discard its run, and so run its `catch` blocks.
+    const maxResendBytes = link.options.maxResendBytes ?? 0;
     const { input, token = '', journal = '' } = request;
     const resendBytes = maxResendBytes - input.length - token.length - journal.length;
     if (previous !== undefined) {

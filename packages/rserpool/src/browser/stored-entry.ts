@@ -1,11 +1,11 @@
-import type { SessionStore } from './types.ts';
+import type { SessionStore } from './options.ts';
 
 export interface StoredCall {
   readonly id: string;
   readonly method: string;
   readonly input: string;
   readonly key?: string | undefined;
-  /** When its journal began, in Unix time. Release 0.4 did not store this. */
+  /** When its journal began, in Unix time. Absent in entries whose steps have no start times. */
   readonly startedAtMs?: number;
 }
 
@@ -23,15 +23,12 @@ export interface OpenSteps {
 export interface Head {
   /** Empty until a relay has given it one. */
   readonly token: string;
-  /** A call that has made a checkpoint and has not ended: its method with its input, and its position. */
-  readonly call?: string | undefined;
-  readonly position?: string | undefined;
   readonly steps?: OpenSteps | undefined;
 }
 
 /** The whole cookie in a token, behind the version. */
 export const wholePart = /^(s\d\.)([^.~]*)/;
-/** No token of rserpool 0.3 was longer. Programs may expect such a token in the entry. */
+/** Between calls, a token up to this length stands whole in the entry. */
 const maxInlineLength = 90_000;
 /** The end of a cookie stays in the entry. It tells one cookie from another, and the rest is of no use once the entry is removed. */
 const tailLength = 24;
@@ -46,8 +43,12 @@ interface BrowserStorage extends SessionStore {
 }
 
 /**
- * A session in a storage (docs/reference/formats/calls.md). The entry `NAME` has a line for each member of the head, and writing it commits. What
- * is large and seldom changes stands beside it: the whole cookie in the side entry `#a` or `#b`, and the journal in `#0` and following.
+ * A session in a storage (docs/reference/formats/calls.md). The entry `NAME` has the token in its first line and the open steps in its
+ * fourth, and writing it commits. What is large and seldom changes stands beside it: the whole cookie in the side entry `#a` or `#b`, and
+ * the journal in `#0` and following.
+ *
+ * In a stored entry with a checkpoint, the second and third line hold a call and its position. The token has the checkpoint's state, so
+ * those lines are skipped, and written empty.
  */
 export class StoredEntry {
   head: Head = { token: '' };
@@ -68,9 +69,10 @@ export class StoredEntry {
     return this.#text;
   }
 
-  /** Differs after each write. */
+  /** Differs after each write. It names a lock, so a tab of 0.8.0 must get the same text. */
   get stamp(): string {
-    const { token, position, steps } = this.head;
+    const { token, steps } = this.head;
+    const [, , position] = this.#text.split('\n');
     const parts = token.split('.').map((part) => part.slice(0, tailLength) + part.slice(-tailLength));
     return [this.#name, parts, position, steps?.reader, steps?.leftAt, this.journal.length].join();
   }
@@ -80,7 +82,7 @@ export class StoredEntry {
     return this.#get('') ? (this.#isOfBrowser ? this.#get('#id') : '') : undefined;
   }
 
-  /** True after every write to a browser's storage. If the application or release 0.3 has stored the session, the id is empty. */
+  /** True after every write to a browser's storage. If the entry was stored without an id, the id is empty. */
   get hasId(): boolean {
     return this.#isOfBrowser && this.#storage?.getItem(this.#keyOf('#id')) !== null;
   }
@@ -110,15 +112,15 @@ export class StoredEntry {
   }
 
   parse(text: string): Head {
-    const [first = '', call, position, steps] = text.trim().split('\n');
+    const [first = '', , , steps] = text.trim().split('\n');
     const token = first.replace(/#[ab]/, (slot) => this.#get(slot));
-    return { token, call, position, steps: steps ? (JSON.parse(steps) as OpenSteps) : undefined };
+    return { token, steps: steps ? (JSON.parse(steps) as OpenSteps) : undefined };
   }
 
   /** If the storage throws, nothing has changed. @param beginsJournal drops the segments so far, as a head without steps does */
   write(head: Head, beginsJournal = false): void {
-    const { call, position, steps } = head;
-    // rserpool 0.3 refuses `s2`. It would run an unfinished call again, under other keys.
+    const { steps } = head;
+    // A token whose call is unfinished has the version `s2`, also without its segments.
     const token = head.token.replace(/^s[12]\./, steps ? 's2.' : 's1.');
     const [last = ''] = /^s\d\.#[ab]/.exec(this.#text) ?? [];
     const whole = wholePart.exec(token)?.[2] ?? '';
@@ -130,7 +132,7 @@ export class StoredEntry {
     if (!this.#text && this.#isOfBrowser) this.#set('#id', String(Math.random()));
     if (this.#isOfBrowser && !this.hasId) this.#set('#id', '');
     let slot = '';
-    const isInCall = !!(steps ?? position) && token.startsWith('s3');
+    const isInCall = steps !== undefined && token.startsWith('s3');
     if (this.#hasSideEntries && (isInCall || token.length > maxInlineLength)) {
       const isThere = last && whole === wholePart.exec(this.head.token)?.[2];
       slot = isThere ? last.slice(-2) : last.endsWith('a') ? '#b' : '#a';
@@ -138,7 +140,7 @@ export class StoredEntry {
     }
     const first = slot ? token.replace(wholePart, `$1${slot}${whole.slice(-tailLength)}`) : token;
     if (beginsJournal) this.#dropJournal();
-    this.#set('', [first, call, position, JSON.stringify(steps)].join('\n').trimEnd());
+    this.#set('', [first, '', '', JSON.stringify(steps)].join('\n').trimEnd());
     this.#text = this.#get('');
     this.head = { ...head, token };
     if (!steps) this.#dropJournal();

@@ -1,40 +1,6 @@
 // The types of the Node client, without those that would make a page need Node's.
 import type { ApiTag } from '../calls/api-tag.ts';
-
-/** Options of `connect`; all are optional. */
-export interface ConnectOptions {
-  /**
-   * The timeout of calls that have no `timeoutMs` of their own, including retries. It restarts with each recorded step, and does not
-   * apply to streams. Default 10,000.
-   */
-  readonly timeoutMs?: number | undefined;
-  /**
-   * A request is retried if nothing arrives for this time, unless the server confirms that a proxy is only buffering the response.
-   * Default 5,000.
-   */
-  readonly silenceTimeoutMs?: number | undefined;
-  /** HTTP headers to send with each request. Handlers see only those that the `handler` or gateway forwards. */
-  readonly headers?: Readonly<Record<string, string>> | undefined;
-  /** Makes the requests in place of the global `fetch`, for example with `credentials: 'include'`. */
-  readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined;
-}
-
-/** All options of `connect`. Unlike in {@link ConnectOptions}, `headers` can also be a `Headers` object or a function. */
-export interface PageOptions extends Omit<ConnectOptions, 'headers'> {
-  /** HTTP headers to send. A function is called for each request, so it can refresh an access token. */
-  readonly headers?: PageHeaders | (() => PageHeaders | Promise<PageHeaders>) | undefined;
-  /** Called with `true` and the cause when a call has lost its connection and is retrying, and with `false` once no call is retrying. */
-  readonly onReconnect?: ((isReconnecting: boolean, cause?: Error) => void) | undefined;
-  /** A call with steps fails with `unfinished` when this many requests in a row are cut off without a new result or item. Default 5. */
-  readonly maxStepAttempts?: number | undefined;
-  /**
-   * Up to this size of input, token and journal, a call with steps is resent to any instance, instead of searching for the one that runs it.
-   * That requires `unwind` on the server. Default 100,000.
-   */
-  readonly maxResendBytes?: number | undefined;
-}
-
-type PageHeaders = Readonly<Record<string, string>> | Headers;
+import type { CallOptions, SessionOptions } from './options.ts';
 
 /** A call with steps that has not finished. Calling the same method with the same input resumes it. */
 export interface UnfinishedCall {
@@ -65,45 +31,6 @@ export interface ResumableCall extends UnfinishedCall {
   readonly resume: <T = unknown>(options?: Omit<CallOptions, 'key'>) => Promise<T> & AsyncIterable<T>;
 }
 
-/** Options of a call. */
-export interface CallOptions {
-  /**
-   * The time limit for the whole call, after which it fails with 'timeout'. Default: the `timeoutMs` of `connect`; a stream has no
-   * limit.
-   */
-  readonly timeoutMs?: number | undefined;
-  /** Aborts the call. */
-  readonly signal?: AbortSignal | undefined;
-  /** An idempotency key. Calls of one caller and session with the same key, method and input have the same `call.key`. */
-  readonly key?: string | undefined;
-}
-
-/** Options of {@link Sessions.session}. */
-export interface SessionOptions {
-  /**
-   * A session token from `save`, of this client or the Node client. It replaces the session in `storage` at the first call or `unfinished`.
-   * Default: the session in `storage`, or else a new session.
-   */
-  readonly from?: string | null | undefined;
-  /**
-   * Where the session is persisted, usually `localStorage`. All tabs and components that open the same entry share the session, and
-   * removing the entry ends it.
-   */
-  readonly storage?: SessionStore | undefined;
-  /** The name of the session's entry in `storage`. Default: the URL given to `connect`. */
-  readonly name?: string | undefined;
-}
-
-/** The part of the Web Storage interface that a session uses. */
-export interface SessionStore {
-  /** Returns an entry's value, or null if there is no such entry. */
-  getItem(name: string): string | null;
-  /** Stores an entry. If this throws, for example because the storage is full, the call fails. */
-  setItem(name: string, value: string): void;
-  /** Removes an entry. Without this method, entries that are no longer needed are set to an empty string. */
-  removeItem?(name: string): void;
-}
-
 /**
  * The client that `connect` returns. It has `session()` if the service is a class, and otherwise the object's methods. H is the type of
  * the handlers, or of what `handler` or `serve` returns.
@@ -127,6 +54,7 @@ export interface Sessions<S> {
    * loads.
    *
    * A bad token does not throw here. The session's calls fail with 'state-refused' or 'token-expired'.
+   * @throws CallError `invalid-argument` for an invalid or unknown option
    * @example
    * ```ts
    * import { connect } from 'rserpool/rpc/browser';

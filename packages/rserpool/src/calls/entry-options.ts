@@ -2,20 +2,9 @@
 import { ErrorCode, RSerPoolError } from '@rserpool/pool';
 import { checkExactOptions, plainObject } from '@rserpool/pool/internal';
 import type { Checks, Given } from '@rserpool/pool/internal';
+import { droppedOptions } from './dropped-options.ts';
 
-const alwaysOn = "Remove it, since 'rserpool/rpc' always behaves as if it were true.";
-
-/** Options that do not exist in 1.0, each with its upgrade step. `checkExactOptions` rejects `compatibility`. */
-const droppedOptions = {
-  strict: alwaysOn,
-  unwind: alwaysOn,
-  strictHooks: alwaysOn,
-  moveAfterEachCall: alwaysOn,
-  callerHeaders:
-    "Identify users with the option 'owner'. That changes their keys, so do it when no retries are pending.",
-};
-
-export type DroppedOption = keyof typeof droppedOptions | 'compatibility';
+type DroppedOption = keyof typeof droppedOptions | 'compatibility';
 
 /** Rejects them at compile time, also in an object of options that is no literal. */
 export type WithoutDroppedOptions = Readonly<Partial<Record<DroppedOption, never>>>;

@@ -13,12 +13,9 @@ type ClientKind = 'browser' | 'json';
 export interface CallerOptions {
   /** These reach the servers as `call.meta['http.NAME']`. */
   readonly forwardHeaders?: readonly string[];
-  /** Headers, or `cookie:NAME`, that tell one caller from another. Default: those that are forwarded, unless they differ in a retry. */
+  /** A gateway's headers, or `cookie:NAME`, that tell one caller from another. Default: those that are forwarded, unless they differ in a retry. */
   readonly callerHeaders?: readonly string[] | undefined;
 }
-
-/** How messages spell the options: as a handler's options, or as a gateway's flags. */
-type OptionNames = Readonly<Record<keyof CallerOptions | 'example', string>>;
 
 /** A request's use of an idempotency key that its caller has chosen. */
 interface KeyUse {
@@ -48,6 +45,7 @@ const metaPrefix = 'http.';
 /** A retry must keep its key, although proxies number it anew, and although a phone may have changed its network. */
 const differsInRetry = /(request|correlation)-id$|trace|^x-b3-|^baggage$|forwarded(-for|-server)?$|-ip$/;
 const cookiePrefix = 'cookie:';
+const callerFlag = '--caller-header';
 
 /** Reads from a request what its servers may know of the caller. */
 export class Callers {
@@ -55,23 +53,24 @@ export class Callers {
   readonly #identifying: readonly string[];
   /** True if the program has not chosen the identifying headers. */
   readonly #usesDefault: boolean;
-  readonly #names: OptionNames;
   /** The warnings that have been logged, each with its pool. */
   readonly #warned = new Set<string>();
 
-  /** @throws RSerPoolError invalid-argument */
-  constructor({ forwardHeaders = [], callerHeaders }: CallerOptions, names: OptionNames) {
-    this.#forwarded = forwardHeaders.map((name) => checkName(names.forwardHeaders, name).toLowerCase());
+  /**
+   * @param forwardOption how messages spell `forwardHeaders`: as a handler's option, or as a gateway's flag
+   * @throws RSerPoolError invalid-argument
+   */
+  constructor({ forwardHeaders = [], callerHeaders }: CallerOptions, forwardOption: string) {
+    this.#forwarded = forwardHeaders.map((name) => checkName(forwardOption, name).toLowerCase());
     const given = callerHeaders?.map((name) =>
       name.toLowerCase().startsWith(cookiePrefix)
-        ? cookiePrefix + checkName(names.callerHeaders, name.slice(cookiePrefix.length))
-        : checkName(names.callerHeaders, name).toLowerCase(),
+        ? cookiePrefix + checkName(callerFlag, name.slice(cookiePrefix.length))
+        : checkName(callerFlag, name).toLowerCase(),
     );
     const logins = this.#forwarded.filter((name) => !differsInRetry.test(name));
     // Gateways that list them in another order must make the same keys.
     this.#identifying = [...new Set(given ?? logins)].sort();
     this.#usesDefault = given === undefined;
-    this.#names = names;
   }
 
   /** Whether the gateway looks at any header that may name a caller. */
@@ -123,7 +122,7 @@ export class Callers {
       'unstable idempotency key',
       `A caller's idempotency key depends on these request headers: ${this.#identifying.join(', ')}. ` +
         'If one changes before a retry, as with a new cookie or a refreshed token, the side effects run twice. ' +
-        `Name a stable header or cookie, as in ${this.#names.example}, or identify browser users with the service's option 'owner'.`,
+        `Name a stable header or cookie, as in ${callerFlag} cookie:sid, or identify browser users with the service's option 'owner'.`,
     );
   }
 
@@ -132,7 +131,7 @@ export class Callers {
       this.#warnOnce(
         pool,
         'caller header missing',
-        `A request with an idempotency key lacks '${name}', which ${this.#names.callerHeaders} names. ` +
+        `A request with an idempotency key lacks '${name}', which ${callerFlag} names. ` +
           'Callers without it can share their keys. Check the spelling, and let anonymous visitors use random keys.',
       );
   }

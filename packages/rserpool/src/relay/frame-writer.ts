@@ -1,8 +1,8 @@
 import type { Writable } from 'node:stream';
 import { AsyncContext, clearTimeout, setImmediate, setInterval, setTimeout } from '@rserpool/transport';
 import { encodeFrame } from '../browser/frames.ts';
-import type { Frame, Resend, Update } from '../browser/frames.ts';
-import { eventType, frameType } from '../browser/protocol.ts';
+import type { Frame, OverloadedFrame, Resend, Update } from '../browser/frames.ts';
+import { eventType, overloadedType } from '../browser/protocol.ts';
 
 /** Pages ask after three seconds without a sign of life, and nginx gives up after a minute. */
 const signOfLifeMs = 2_000;
@@ -36,8 +36,8 @@ export interface FrameSource {
  */
 export class FrameWriter {
   readonly #source: FrameSource;
-  /** Makes the ticket of a pause. Undefined for a page of 0.3. */
-  readonly #newTicket: (() => string) | undefined;
+  /** Makes the ticket of a pause. */
+  readonly #newTicket: () => string;
   /** Defined exactly while it is `writing`. */
   #body: Writable | undefined;
   /** The async context of the request that `#body` answers. Writing can run the application's middleware and listeners. */
@@ -53,7 +53,7 @@ export class FrameWriter {
   #wantsPause = false;
   #hasLastFrame = false;
 
-  constructor(source: FrameSource, respond: Respond, newTicket: (() => string) | undefined) {
+  constructor(source: FrameSource, respond: Respond, newTicket: () => string) {
     this.#source = source;
     this.#newTicket = newTicket;
     this.#begin(respond);
@@ -112,7 +112,7 @@ export class FrameWriter {
 
   #begin(respond: Respond): void {
     this.#context = AsyncContext.capture();
-    const body = (this.#body = respond(headersOf(this.#newTicket !== undefined)));
+    const body = (this.#body = respond(headersOf(eventType)));
     clearTimeout(this.#timer);
     this.#timer = setInterval(() => body.writableNeedDrain || this.#source.onQuiet(), signOfLifeMs);
     body.on('close', () => body === this.#body && this.close());
@@ -120,7 +120,7 @@ export class FrameWriter {
   }
 
   #queue(frame: Frame): void {
-    this.#unsent += textOf(frame, this.#newTicket !== undefined);
+    this.#unsent += eventOf(frame);
   }
 
   #write(): void {
@@ -134,32 +134,37 @@ export class FrameWriter {
     this.#unsent = '';
     if (text !== '') body.write(text);
     if (this.#hasLastFrame) body.end();
-    else if (this.#wantsPause && this.#newTicket !== undefined) {
+    else if (this.#wantsPause) {
       const { limitMs, resend, onConfirmed } = this.#source.onPause();
       this.#pause = { ticket: this.#newTicket(), onConfirmed };
       this.#wantsPause = false;
       this.#body = undefined;
       clearTimeout(this.#timer);
       this.#timer = setTimeout(() => this.close(), limitMs).unref();
-      body.end(textOf({ type: 'pause', ticket: this.#pause.ticket, resend }, true));
+      body.end(eventOf({ type: 'pause', ticket: this.#pause.ticket, resend }));
     } else if (!body.writableNeedDrain) this.#source.onRoom();
   }
 }
 
 /** Answers with a single frame. */
-export function respondWith(respond: Respond, frame: Frame, asEvent = true): void {
-  respond(headersOf(asEvent)).end(textOf(frame, asEvent));
+export function respondWith(respond: Respond, frame: Frame): void {
+  respond(headersOf(eventType)).end(eventOf(frame));
+}
+
+/** Answers a request that the relay has no room to read. */
+export function respondOverloaded(respond: Respond, error: OverloadedFrame['error']): void {
+  respond(headersOf(overloadedType)).end(`${encodeFrame({ type: 'overloaded', error })}\n`);
 }
 
 /** Without the last two, compressing servers and nginx would collect the frames. */
-function headersOf(asEvents: boolean): Record<string, string> {
+function headersOf(contentType: string): Record<string, string> {
   return {
-    'Content-Type': asEvents ? eventType : frameType,
+    'Content-Type': contentType,
     'Cache-Control': 'no-store, no-transform',
     'X-Accel-Buffering': 'no',
   };
 }
 
-function textOf(frame: Frame, asEvent: boolean): string {
-  return asEvent ? `data:${encodeFrame(frame)}\n\n` : `${encodeFrame(frame)}\n`;
+function eventOf(frame: Frame): string {
+  return `data:${encodeFrame(frame)}\n\n`;
 }

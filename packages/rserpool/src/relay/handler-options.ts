@@ -1,6 +1,5 @@
-import { check, listOf, pick, poolName, text } from '@rserpool/pool/internal';
+import { listOf, pick, poolName, text } from '@rserpool/pool/internal';
 import type { Checks } from '@rserpool/pool/internal';
-import type { ApiTag } from '../calls/api-tag.ts';
 import { serveChecks } from '../calls/server/serve-options.ts';
 import type { ServeOptions } from '../calls/server/serve-options.ts';
 
@@ -14,7 +13,6 @@ const ofServe = [
   'once',
   'readAhead',
   'migrate',
-  'key',
   'maxStateBytes',
   'maxTokenAgeMs',
   'maxConcurrentCalls',
@@ -26,7 +24,7 @@ const ofServe = [
   'environment',
 ] as const;
 
-/** Options of `handler`. The options that it shares with `serve` have the same meaning. */
+/** Options of {@link handler}. The options that it shares with `serve` have the same meaning. */
 export interface HandlerOptions<H = object, Context = never> extends Pick<
   ServeOptions<H, Context>,
   (typeof ofServe)[number]
@@ -36,8 +34,11 @@ export interface HandlerOptions<H = object, Context = never> extends Pick<
    * key.
    */
   readonly pool: string;
-  /** A handler is always strict. Default: true. */
-  readonly strict?: true | undefined;
+  /**
+   * The state key, which encrypts what browsers hold: 64 hexadecimal digits, as `openssl rand -hex 32` prints them. All instances need the
+   * same one, and requests fail with 'no-key' without it. To replace it, deploy `old,new`, then `new,old`, then `new`. Default: RSERPOOL_KEY.
+   */
+  readonly key?: string | undefined;
   /**
    * The origins that may call the route (CORS and CSRF checks), such as `https://shop.example`. Default: only the route's own origin,
    * provided that it uses HTTPS, localhost or an IP address.
@@ -45,30 +46,12 @@ export interface HandlerOptions<H = object, Context = never> extends Pick<
   readonly origins?: readonly string[] | undefined;
   /** Headers that hooks and handlers get as `call.meta['http.NAME']`. Default: `['authorization', 'cookie']`. */
   readonly forwardHeaders?: readonly string[] | undefined;
-  /**
-   * The headers, or cookies as `cookie:NAME`, that identify a caller: `['cookie:sid']`. Their values become part of each idempotency `key`
-   * that a browser passes, so they must differ between users and stay the same in a retry. The handler warns once if a call with a key and
-   * no session lacks one of them. With `[]`, no header counts, so keys must be unique among all users. Changing the list changes the keys.
-   *
-   * A class does not need this option, since its keys are scoped to the session. With `owner`, it has no effect. Default: none for a class;
-   * for an object, `forwardHeaders` except request ids, traces and addresses, with a warning at the first key.
-   */
-  readonly callerHeaders?: readonly string[] | undefined;
-}
-
-/** What `handler` returns. `connect<typeof route>` has the chosen methods. */
-export interface RouteHandler<Api = unknown> {
-  /** Handles one HTTP request of the browser client. */
-  (request: Request): Promise<Response>;
-  /** Does not exist. @internal */
-  readonly '~api'?: ApiTag<Api>;
 }
 
 export const handlerChecks = {
   ...pick(serveChecks, ofServe),
   pool: poolName,
-  strict: check('true, since a handler is always strict', (value) => value === true),
+  key: serveChecks.key,
   origins: listOf('origins', text),
   forwardHeaders: listOf('names of headers', text),
-  callerHeaders: listOf('names of headers', text),
 } as Checks<HandlerOptions<object, unknown>>;

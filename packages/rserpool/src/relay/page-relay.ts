@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { Lookup } from '../browser/protocol.ts';
 import { ApiError } from './api-error.ts';
 import type { Caller } from './callers.ts';
-import { respondWith } from './frame-writer.ts';
+import { respondOverloaded, respondWith } from './frame-writer.ts';
 import type { FrameWriter, Respond } from './frame-writer.ts';
 import { pageRequestLimits, readPageRequest } from './page-request.ts';
 import { PausePolicy } from './pause-policy.ts';
@@ -25,7 +25,7 @@ interface PostedByPage {
   readonly signal: { readonly aborted: boolean };
 }
 
-/** Serves the requests of `rserpool/browser`, for a gateway or a `handler`. */
+/** Serves the requests of `rserpool/rpc/browser`, for a gateway or a `handler`. */
 export class PageRelay {
   readonly room: RequestRoom;
   /** Begins its tickets. */
@@ -46,12 +46,7 @@ export class PageRelay {
       await this.room.read(posted.pool.host, body, pageRequestLimits, (text) => this.#answer(posted, text));
     } catch (thrown) {
       if (!(thrown instanceof RelayFull)) throw thrown;
-      // The body, which tells the page's version, is unread.
-      respondWith(
-        posted.respond,
-        { type: 'overloaded', error: { code: thrown.code, message: thrown.message } },
-        false,
-      );
+      respondOverloaded(posted.respond, { code: thrown.code, message: thrown.message });
     }
   }
 
@@ -68,14 +63,13 @@ export class PageRelay {
       ...given,
       tries: token === undefined && this.#hasSeen(id) ? Math.max(1, tries) : tries,
     };
-    const newTicket = run === undefined ? run : (): string => `${this.#name}/${++this.#tickets}`;
+    const newTicket = (): string => `${this.#name}/${++this.#tickets}`;
     const pauses = new PausePolicy(request, {
       requestBytes: text.length,
       isSticky: this.#ownTicketsInARow >= stickyTickets,
       hasUnstableScope: () => caller.hasUnstableScope && pool.client.survey.lacksOwners,
     });
     const { writer, ended } = new RelayedCall({ pool, method, caller, request, respond, newTicket, pauses });
-    if (run === undefined) return ended;
     this.#runs.set(run, writer);
     return ended.then(() => {
       if (this.#runs.get(run) === writer) this.#runs.delete(run);

@@ -1,4 +1,4 @@
-// Reads what `rserpool/browser` sends. Anybody can send it, so nothing in it is taken on trust.
+// Reads what `rserpool/rpc/browser` sends. Anybody can send it, so nothing in it is taken on trust.
 import {
   type CallPosition,
   decodeText,
@@ -15,6 +15,8 @@ import type { BodyLimits } from './request-room.ts';
 
 /** What a page keeps of a call for the next gateway. By changing it, a page can mislead only its own call. */
 export interface PagePosition extends CallPosition {
+  /** Means nothing here. The next request may reach a relay of 0.8.0, which rejects a position without it. */
+  readonly hasCheckpoint: boolean;
   /** If it is made of the session's history, which has moved on since. */
   readonly key?: string | undefined;
   /** The name of that history in the page's token. */
@@ -47,7 +49,7 @@ export const pageRequestLimits: BodyLimits = {
       throw new ApiError(
         400,
         'bad-request',
-        "expected a request of 'rserpool/browser', got JSON with too many elements or levels",
+        "expected a request of 'rserpool/rpc/browser', got JSON with too many elements or levels",
       );
     return copiesOfBody * textHeapBytes(text) + segment.heapBytes * mostSegmentsIn(text);
   },
@@ -78,11 +80,15 @@ type Fields = Readonly<Record<string, unknown>>;
 /** Its name is as secret as the token. Other keys are never taken from a page, or it could name those of other callers. */
 const historyKey = /^[\dA-Za-z+/=]{16,24}\/\d{1,9}$/;
 
+const oldPageText =
+  "this page runs a release of rserpool before 0.8.0. Reload the page. If that does not help, upgrade its 'rserpool', and import 'rserpool/rpc/browser'.";
+
 /** @param text has passed {@link pageRequestLimits} @throws ApiError */
 export function readPageRequest(text: string): ReadRequest | Lookup {
   try {
     const body: unknown = JSON.parse(text);
     if (isLookup(body)) return body;
+    if (lacksRun(body)) throw new ApiError(400, 'old-client', oldPageText);
     if (isRequest(body)) {
       const position: unknown = body.position === undefined ? undefined : JSON.parse(body.position);
       const journal = body.journal === undefined ? undefined : readSegments(body.journal);
@@ -92,10 +98,10 @@ export function readPageRequest(text: string): ReadRequest | Lookup {
       )
         return knownMembers(body, position, journal);
     }
-  } catch {
-    // The readers report mistakes by throwing.
+  } catch (thrown) {
+    if (thrown instanceof ApiError) throw thrown; // the readers report other mistakes by throwing too
   }
-  throw new ApiError(400, 'bad-request', "expected a request of 'rserpool/browser'");
+  throw new ApiError(400, 'bad-request', "expected a request of 'rserpool/rpc/browser'");
 }
 
 /** Other members are dropped, since the budget for requests does not count their parsed form. */
@@ -150,9 +156,15 @@ function isLookup(body: unknown): body is Lookup {
   return id === undefined && isText(run, 64) && isText(ticket);
 }
 
+/** Only pages of 0.3 send such a request. All later ones speak the present format. */
+function lacksRun(body: unknown): boolean {
+  const { id, input, run } = body as Fields;
+  return isText(id) && isText(input) && run === undefined;
+}
+
 function isRequest(body: unknown): body is PageRequest {
   const {
-    run = '',
+    run,
     journal = '',
     replaces = '',
     prefixes = '',

@@ -63,7 +63,7 @@ interface RunParts {
   readonly caller: Caller;
   readonly request: ReadRequest;
   readonly respond: Respond;
-  readonly newTicket: (() => string) | undefined;
+  readonly newTicket: () => string;
   readonly pauses: PausePolicy;
 }
 
@@ -71,7 +71,7 @@ interface RunParts {
  * Carries one run of a page's call: from the position that the page has, until the call or the connection ends.
  *
  * The relay keeps nothing that counts. Each frame has the position and the token that belong to it, and the page takes both together. So an
- * item and its checkpoint share a frame, and whatever the servers have done beyond the page's last frame is done again, under the same keys.
+ * item and its position share a frame, and whatever the servers have done beyond the page's last frame is done again, under the same keys.
  * No step starts before the page has confirmed the journal, and it does that only when its reader has asked for what follows.
  */
 export class RelayedCall implements CallObserver, FrameSource {
@@ -118,7 +118,7 @@ export class RelayedCall implements CallObserver, FrameSource {
     this.#request = request;
     this.#pauses = pauses;
     this.#from = from;
-    this.#whole = request.run === undefined ? undefined : from?.cookie;
+    this.#whole = from?.cookie;
     this.#marks = token?.slice(bare.length) ?? '';
     this.#session =
       token === undefined
@@ -135,7 +135,6 @@ export class RelayedCall implements CallObserver, FrameSource {
     if (token === '') this.#session?.call({ method, isSave: true }, this);
     else if (token !== undefined && from === undefined)
       this.#fail({ code: callFailures.stateRefused, message: malformedToken }, notDone);
-    else if (from?.journal !== undefined && request.run === undefined) this.#refuseSteps();
     else if (position.history !== history && repeatsEffects(position.resume, position.items))
       // No server has seen which fields the other call has changed, and a charge with another input would be a second one.
       this.#fail(diverged(method, position.items), undefined);
@@ -156,8 +155,8 @@ export class RelayedCall implements CallObserver, FrameSource {
 
   onRoom(): void {
     const { items, resume } = this.#position;
-    // Ahead of its reader, such a stream would pay for items that nobody takes.
-    const keepsPace = this.#isPaced && this.#request.run !== undefined && isAtPaidCheckpoint(resume, items);
+    // A server of 0.8.0 behind a gateway may make checkpoints. Ahead of its reader, such a stream would pay for items that nobody takes.
+    const keepsPace = this.#isPaced && isAtPaidCheckpoint(resume, items);
     if (keepsPace && items > this.#itemsRead) this.writer.pause();
     else this.#pending?.giveCredit(items);
   }
@@ -208,17 +207,12 @@ export class RelayedCall implements CallObserver, FrameSource {
     }
     this.#splitBehindItem();
     const leave = paced === 'changed' && { leave: JSON.stringify({ ...before, leftAt: position?.checksum }) };
-    // Servers of 0.2 do not say whether a call has had an effect.
+    // A stored token without a history spends its key with any item, which decides the keys of its later calls.
     const hasEffect = before.history === undefined || repeatsEffects(position?.resume, position?.items ?? 0);
     this.#addValue('item', value, { ...leave, ...(hasEffect && this.#spent), ...this.#advance() });
   }
 
   onJournal(opens: 'new' | 'held' | undefined): void {
-    if (this.#request.run === undefined) {
-      this.#pending?.cancel();
-      this.#refuseSteps();
-      return;
-    }
     this.#splitBehindItem();
     if (opens === 'new' || (opens === 'held' && this.#segments === undefined)) {
       this.#isPaced = false;
@@ -284,11 +278,6 @@ export class RelayedCall implements CallObserver, FrameSource {
 
   get #historyKey(): string | undefined {
     return this.#session !== undefined && (this.#request.key ?? '') === '' ? this.#pending?.key : undefined;
-  }
-
-  #refuseSteps(): void {
-    const message = `${this.#method}: a call with steps needs 'rserpool/browser' 0.4 in the page`;
-    this.#fail({ code: 'invalid-argument', message }, false);
   }
 
   #onSaved(saved: SavedSession): void {
@@ -427,7 +416,7 @@ function historyOf({ cookie, since }: SavedSession): string | undefined {
   return since?.history ?? historyNameOf(cookie);
 }
 
-/** A state that rserpool 0.3 allowed is a token of that release again after each call. */
+/** A state that fits into one cookie is whole again after each call. A larger one stays a whole cookie with a change. */
 function keepsWhole({ length }: ArrayLike<number> = []): SavedSession['keepsWhole'] {
   return length < minKeptBytes ? undefined : length <= maxCookieBytes ? 'in-calls' : 'always';
 }

@@ -12,16 +12,12 @@ import { PageRelay } from './page-relay.ts';
 import type { RelayedPool } from './relayed-call.ts';
 import type { RoomOptions } from './request-room.ts';
 
-/** What happens to a page's `key` that neither a session nor an owner ties to one user: request headers scope it, or the call fails. */
-export type KeyScope = 'headers' | 'session-or-owner';
-
 export interface WebRouteParts extends RoomOptions {
   readonly pool: RelayedPool;
   readonly callers: Callers;
   /** Beside the route's own. */
   readonly origins: readonly string[];
   readonly hasOwners: boolean;
-  readonly keyScope: KeyScope;
   /** For the log. Undefined if the handler has a state key. */
   readonly missingKeyAdvice: string | undefined;
 }
@@ -104,22 +100,20 @@ async function serve(request: Exchange, relay: PageRelay, parts: WebRouteParts):
   }
 }
 
-/** Warns about a key as soon as it is used, since a serverless platform may freeze the process after the response. */
-function callerOf(request: Exchange, { callers, pool, hasOwners, keyScope }: WebRouteParts): Caller {
+/** A page's `key` fails its call unless a session or an owner ties it to one user. */
+function callerOf(request: Exchange, { callers, hasOwners }: WebRouteParts): Caller {
   const headersDistinct: Record<string, string[]> = {};
   for (const name in request.headers) headersDistinct[name] = [String(request.headers[name])];
   const caller = callers.of({ headersDistinct }, []);
   return {
     ...caller,
     scoped(key, hasSession) {
-      if (keyScope === 'session-or-owner' && !hasSession && !hasOwners)
+      if (!hasSession && !hasOwners)
         throw new TransportError(
           'invalid-argument',
           "a browser's 'key' must belong to a session or a user. Serve a class, or set the handler's option 'owner'. With 'owner: () => undefined', all visitors share their keys, so these must be random.",
         );
-      const scoped = caller.scoped(key, hasSession);
-      caller.warnAboutKey(pool, 'browser', !hasOwners);
-      return scoped;
+      return caller.scoped(key, hasSession);
     },
   };
 }
@@ -170,8 +164,8 @@ function callOf(
       415,
       'wrong-type',
       headers['content-type'] === requestType
-        ? "expected a request of 'rserpool/browser', got no body. If you wrap or copy the request, pass its body on."
-        : "expected a request of 'rserpool/browser', got another Content-Type. If you wrap 'fetch', copy its headers with 'new Headers(init.headers)'.",
+        ? "expected a request of 'rserpool/rpc/browser', got no body. If you wrap or copy the request, pass its body on."
+        : "expected a request of 'rserpool/rpc/browser', got another Content-Type. If you wrap 'fetch', copy its headers with 'new Headers(init.headers)'.",
     );
   if (missingKeyAdvice !== undefined) {
     const problem = 'the handler has no state key, and all instances need the same secret key.';

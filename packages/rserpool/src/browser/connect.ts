@@ -1,24 +1,15 @@
-// `rserpool/browser`: the released entry point for web pages. `rserpool/rpc/browser` builds on it, so that a page has each class and session once.
 import { decodeText } from '@rserpool/call-engine';
-import { answerOf } from './browser/call-answer.ts';
-import { CallGroup } from './browser/call-group.ts';
-import { warnOnce } from './browser/check-options.ts';
-import { PageCall } from './browser/page-call.ts';
-import type { Target } from './browser/page-call.ts';
-import { PageLink } from './browser/page-link.ts';
-import { givenRules, releasedPageRules } from './browser/page-rules.ts';
-import { PageSession } from './browser/page-session.ts';
-import type {
-  CallOptions,
-  Closable,
-  PageOptions,
-  Pool,
-  ResumableCall,
-  SessionOptions,
-} from './browser/types.ts';
-
-export { CallError } from './browser/call-error.ts';
-export type * from './browser/types.ts';
+import { answerOf } from './call-answer.ts';
+import { CallError } from './call-error.ts';
+import { CallGroup } from './call-group.ts';
+import { checkConnect, checkSession } from './options.ts';
+import type { CallOptions, PageOptions, SessionOptions } from './options.ts';
+import { PageCall } from './page-call.ts';
+import type { Target } from './page-call.ts';
+import { PageLink } from './page-link.ts';
+import { PageSession } from './page-session.ts';
+import type { Closable, Pool, ResumableCall } from './types.ts';
+import { warnOnce } from './warn-once.ts';
 
 /** What `await`, JSON and frameworks look for on any object. */
 const probedNames = /^(then$|toJSON$|\$\$|__|@@)/;
@@ -26,19 +17,30 @@ const probedNames = /^(then$|toJSON$|\$\$|__|@@)/;
 const getTarget = Symbol();
 
 /**
- * Creates a typed RPC client for a `handler`, or for a pool behind a gateway, by the rules of release 0.5.
- * @deprecated Import `connect` from 'rserpool/rpc/browser', which rejects mistakes that this one accepts. This function keeps working;
- * docs/reference/older-entry-points.md has its rules and the migration.
+ * Creates a typed RPC client for a `handler`, or for a pool behind a gateway. It makes no request before the first call. If the service
+ * is a class, call its methods on a `session()`. If it is an object, call them on the client.
+ *
+ * After a network or server failure, the client retries with exponential backoff until the call's timeout. Each call changes the session
+ * state at most once, but its handler can run twice. A failed call rejects with a {@link CallError}.
  * @param url the URL of a `handler`, or `/v1/calls/POOL` at a gateway
+ * @throws CallError `invalid-argument` for an invalid or unknown option, or a URL with a query
+ * @example
+ * ```ts
+ * import { connect } from 'rserpool/rpc/browser';
+ *
+ * // Usually an `import type` from the server's code.
+ * declare const assistant: { ask(question: string): AsyncIterable<string> };
+ *
+ * const client = connect<typeof assistant>('/api/assistant');
+ * for await (const word of client.ask('Why is the sky blue?')) console.log(word);
+ * ```
  */
 export function connect<H extends object>(url: string | URL, options: PageOptions = {}): Pool<H> {
-  const rules = givenRules(options) ?? releasedPageRules;
-  const href = url instanceof URL ? url.href : url;
-  rules.checkConnect(href, options);
+  checkConnect(url, options);
+  const href = String(url);
   const target: Target = {
     url: href.replace(/\/$/, ''),
-    rules,
-    link: new PageLink(options),
+    link: new PageLink({ ...options }),
     group: new CallGroup(),
     session: undefined,
     journals: new Map(),
@@ -54,7 +56,7 @@ export function connect<H extends object>(url: string | URL, options: PageOption
  * This makes no request, but waits while a plain call of the session is running in any tab.
  * @throws TypeError if the argument is not a session
  * @throws CallError `unfinished` if the call came in a token, with `session({ from })`, which is encrypted. To resume it, call its method
- * with the same input. A session of the deprecated `connect` only warns.
+ * with the same input.
  * @example
  * ```ts
  * import { connect, unfinished } from 'rserpool/rpc/browser';
@@ -73,7 +75,12 @@ export async function unfinished(session: Closable): Promise<ResumableCall | und
   const holder = target.session;
   const endTurn = await holder.turn();
   endTurn();
-  if (holder.hasUnknownJournal) target.rules.onUnknownJournal();
+  if (holder.hasUnknownJournal)
+    throw new CallError(
+      'unfinished',
+      "the token in 'from' has an unfinished call, which 'unfinished' cannot read. To resume it, call its method with the same input.",
+      { done: Promise.resolve(undefined) },
+    );
   const { call, leftAt } = holder.entry.head.steps ?? {};
   if (call === undefined || leftAt !== undefined) return undefined;
   const ageMs = call.startedAtMs === undefined ? undefined : Math.max(0, Date.now() - call.startedAtMs);
@@ -117,8 +124,8 @@ function proxyOf(target: Target, entryName: string): object {
       target.group.close();
       return Promise.resolve();
     },
-    session(options?: SessionOptions) {
-      target.rules.checkSession(options);
+    session(options: SessionOptions = {}) {
+      checkSession(options);
       const session = new PageSession(entryName, options);
       return proxyOf({ ...target, group: new CallGroup(target.group), session }, entryName);
     },

@@ -1,0 +1,74 @@
+// What pages and relays make of the other side's format, and of stored entries.
+import { expect, test, vi } from 'vitest';
+import { overloadedType, requestType } from '../../src/browser/protocol.ts';
+import { appOf, failureOf, itemsOf, url } from '../web-app.ts';
+import type { Send } from '../web-app.ts';
+
+const lineResponse = (frame: object): Response =>
+  new Response(`${JSON.stringify(frame)}\n`, { headers: { 'content-type': overloadedType } });
+const overloaded = (): Response =>
+  lineResponse({ full: true, error: { code: 'overloaded', message: 'full' } });
+
+test('a request without a run is not made, and its page is told to upgrade', async () => {
+  const pay = vi.fn();
+  const { send } = appOf(1, { methods: ['pay'] }, { pay });
+  const body = JSON.stringify({ id: 'a', tries: 0, input: 'null' });
+  const response = await send(`${url}/pay`, {
+    method: 'POST',
+    headers: { 'content-type': requestType },
+    body,
+  });
+  expect(response.status).toBe(400);
+  expect(await response.json()).toMatchObject({
+    error: {
+      code: 'old-client',
+      message: expect.stringContaining('before 0.8.0. Reload the page') as string,
+    },
+  });
+  expect(pay).not.toHaveBeenCalled();
+});
+
+test('a gateway that answers in lines fails the call at once, which may have run', async () => {
+  const fetch = vi.fn<Send>(() => Promise.resolve(lineResponse({ result: '1' })));
+  const call = appOf(1).open({ fetch }).session().view();
+  await expect(call).rejects.toThrow('before 0.8.0. Upgrade that gateway.');
+  expect(await failureOf(call)).toMatchObject({ code: 'old-server', done: undefined });
+  expect(fetch).toHaveBeenCalledOnce();
+});
+
+test.each([
+  ['lookup', (request: object) => !('id' in request)],
+  ['request with a journal', (request: object) => 'journal' in request],
+])('a call with steps continues after a full relay has answered a %s', async (_, isChosen) => {
+  const { open, send, world } = appOf(Infinity);
+  let fullAnswers = 0;
+  const fetch: Send = (to, init) =>
+    isChosen(JSON.parse(init.body as string) as object) && fullAnswers++ === 0
+      ? Promise.resolve(overloaded())
+      : send(to, init);
+  const price = await open({ fetch }).session().checkOut('good');
+  expect(fullAnswers).toBeGreaterThan(0);
+  expect(world.effects).toEqual([price]);
+});
+
+test("every position has 'hasCheckpoint', without which a relay of 0.8.0 rejects it", async () => {
+  const { open, send } = appOf(Infinity);
+  const positions: unknown[] = [];
+  const fetch: Send = (to, init) => {
+    const { position } = JSON.parse(init.body as string) as { position?: string };
+    if (position !== undefined) positions.push(JSON.parse(position));
+    return send(to, init);
+  };
+  await itemsOf(open({ fetch }).session().ask(2));
+  expect(positions.length).toBeGreaterThan(0);
+  for (const position of positions) expect(position).toHaveProperty('hasCheckpoint', false);
+});
+
+test('a stored entry with a checkpoint opens with its state, and loses those lines at the next change', async () => {
+  const { open, storage } = appOf(1);
+  await open().session({ storage }).add('tea');
+  const position = JSON.stringify({ attempts: 1, items: 0, hasCheckpoint: true });
+  storage.set(url, [storage.get(url), 'add "cup"', position].join('\n'));
+  expect(await open().session({ storage }).add('cup')).toBe(2);
+  expect(storage.get(url)).not.toContain('\n');
+});
