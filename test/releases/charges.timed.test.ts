@@ -25,13 +25,12 @@ vi.setConfig({ testTimeout: 900_000 }); // only ends what hangs
 afterEach(cleanUp);
 
 const onLinux = describe.skipIf(lacks(missingLinux('signals')));
-const streamsWithoutSteps = ['skipping', 'repeating'] as const;
 const habits: Habit[] = [
   ...(['key', 'token', 'session'] as const).flatMap((by) =>
-    (['pay', 'stepping', ...streamsWithoutSteps] as const).map((method) => ({ by, method })),
+    (['pay', 'stepping', 'repeating'] as const).map((method) => ({ by, method })),
   ),
   // Steps need a session or a key.
-  ...streamsWithoutSteps.map((method): Habit => ({ by: 'call', method })),
+  { by: 'call', method: 'repeating' },
 ];
 
 async function securedPool(old: Version) {

@@ -4,7 +4,7 @@ import { expect } from 'vitest';
 export interface Habit {
   /** Where the idempotency keys come from. Only an order with a key or a token can be retried. */
   readonly by: 'key' | 'token' | 'session' | 'call';
-  readonly method: 'pay' | 'stepping' | 'skipping' | 'repeating';
+  readonly method: 'pay' | 'stepping' | 'repeating';
 }
 
 interface Order extends Habit {

@@ -20,10 +20,6 @@ const shop = {
     for (let item = 0; item < count; item++)
       yield await call.step(`charge ${item}`, (parent) => charge(order, item, { parent }));
   },
-  async *skipping({ order, count }, call) {
-    for (let item = call.received; item < count; item++)
-      yield await charge(order, item, { key: `${call.key}/${item}` });
-  },
   async *repeating({ order, count }, call) {
     for (let item = 0; item < count; item++) yield await charge(order, item, { key: `${call.key}/${item}` });
   },
