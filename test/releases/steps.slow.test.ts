@@ -159,7 +159,8 @@ describe("what only a server of 0.8.0's root export begins, this tree continues:
 
   test('a journal with a subclass of CallError', async () => {
     const { keys, bank, serve, connect } = await startShop();
-    class NoCoupon extends rpcLibraries['0.8.0 (root)'].CallError {}
+    const RootError = rpcLibraries['0.8.0 (root)'].CallError as new (code: string, message: string) => Error;
+    class NoCoupon extends RootError {}
     let couponCount = 0;
     const coupon = () => Promise.reject(new NoCoupon('no-coupon', `try ${++couponCount}`));
     class Order {

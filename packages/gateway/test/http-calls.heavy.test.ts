@@ -60,6 +60,13 @@ test('the token carries the session, and a failed call leaves it as it is', asyn
   }
 });
 
+test('an empty stream is a stream, also if the caller has not asked for one', async () => {
+  const { url } = await gatewayTo(Cart);
+  const response = await fetch(`${url}fill`, { method: 'POST', body: '0' });
+  expect(response.headers.get('content-type')).toBe('application/x-ndjson');
+  expect(await response.json()).toMatchObject({ end: true });
+});
+
 test('a stream ends with its token, or with its error', async () => {
   const { post } = await gatewayTo(Cart);
   const { lines } = await post('fill', '2');

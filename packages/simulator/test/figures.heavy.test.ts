@@ -174,6 +174,13 @@ test('plots and reports say LU and LU-DPF, while tables and JSON keep the values
   expect(summaryOf(result).points[0]?.at).toEqual({ penalty: 0, phase: 'normal' });
 });
 
+test('a plot has its own title, if the experiment gives one', async () => {
+  const study = studyOf('study', { vary: { lanDelayMs: [1, 2] }, measures: ['speed'] });
+  const titles = { title: 'Terminal heading', plotTitle: 'Plot heading' };
+  const svg = await drawFigure(resultFrom({ ...study, ...titles }, () => [{}]));
+  expect([svg.includes('Plot heading'), svg.includes('Terminal heading')]).toEqual([true, false]);
+});
+
 test('levels with the same label stay apart in plots and reports', async () => {
   const study = studyOf('study', { vary: { lanDelayMs: [1, 2], wanDelayMs: [3, 4] }, measures: ['speed'] });
   const labelled = (parameter: Parameter, label: string) => ({
