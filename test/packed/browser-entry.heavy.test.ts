@@ -6,25 +6,13 @@ import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
 import { bundleBrowser } from '../../scripts/npm-packages/bundles.ts';
 
-test('the browser entries import nothing but each other, and together have less than 20 kB with gzip', async () => {
+test('the browser entry imports nothing, and has less than 20 kB with gzip', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'rserpool-browser-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const bundle = async (name: string, source: string): Promise<string> => {
-    await bundleBrowser(
-      name,
-      fileURLToPath(new URL(`../../packages/rserpool/src/${source}`, import.meta.url)),
-      folder,
-    );
-    return readFileSync(join(folder, `${name}.js`), 'utf8');
-  };
-  const [released, rpc] = [
-    await bundle('browser', 'browser.ts'),
-    await bundle('rpc-browser', 'rpc/browser.ts'),
-  ];
-  const imports = /\b(import|require|process)\b/;
-  expect(released).toMatch(/\bas connect\b/);
-  expect(released).not.toMatch(imports);
-  expect(rpc).toMatch(/\bas connect\b/);
-  expect(rpc.replaceAll(/\bimport\{[^}]*\}from"\.\/browser\.js"/g, '')).not.toMatch(imports);
-  expect(gzipSync(released).length + gzipSync(rpc).length).toBeLessThan(20_000); // the limit only catches an accidental import
+  const source = fileURLToPath(new URL('../../packages/rserpool/src/rpc/browser.ts', import.meta.url));
+  await bundleBrowser('rpc-browser', source, folder);
+  const bundle = readFileSync(join(folder, 'rpc-browser.js'), 'utf8');
+  expect(bundle).toMatch(/\bas connect\b/);
+  expect(bundle).not.toMatch(/\b(import|require|process)\b/);
+  expect(gzipSync(bundle).length).toBeLessThan(20_000); // the limit only catches an accidental import
 });

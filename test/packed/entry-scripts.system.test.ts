@@ -27,7 +27,7 @@ test.each(entries)('%s ends with one sentence on Node 18', (script) => {
 
 test.each([
   [command, '20.11.1', 1, /needs Node 20\.19/],
-  [command, '20.17.0', 0, /needs Node 20\.19/], // earlier releases run there
+  [command, '20.17.0', 0, /needs Node 20\.19/], // it loads there, so it only warns
   [command, '20.19.0', 0, /^$/],
   [command, '21.6.2', 1, /needs Node 22/],
   [command, '22.0.0', 0, /^$/],

@@ -18,7 +18,7 @@ import { CliProcess, endAll } from '@rserpool/testkit/cli-process';
 import { Lan, whyNoNetworks } from '@rserpool/testkit/lan';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { missingSshd, Sshd } from '@rserpool/testkit/sshd';
-import { parseReport } from '../surface/report.ts';
+import { readReport, without } from '../surface/report.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const project = mkdtempSync(join(tmpdir(), 'rserpool-npm-'));
@@ -168,15 +168,15 @@ test('strict types, and a program that works: import, with @rserpool/opentelemet
   expect(runGreeter('program.mjs')).toEqual({ code: 0, output: 'Hello, Carl' });
 });
 
-test('it has all that the releases exported, also their plumbing, and nothing of rserpool/internal', () => {
-  const promised = parseReport(readFileSync(join(root, 'test/surface/promised.txt'), 'utf8'));
+test('it has the promised exports, and nothing of rserpool/internal', () => {
+  const promised = without(readReport('promised.txt'), readReport('withdrawn.txt'));
   const namesOf = (owner: string) => promised.flatMap(([each, name]) => (each === owner ? name : []));
-  const lines = ['rserpool', 'rserpool/agent', 'rserpool/testing'].map((entry) => {
+  const lines = ['rserpool', 'rserpool/agent', 'rserpool/rpc/testing'].map((entry) => {
     const values = namesOf(`${entry} values`);
     const types = namesOf(`${entry} types`).filter((name) => !values.includes(name));
     return `export { ${[...values, ...types.map((name) => `type ${name}`)].join(', ')} } from '${entry}';`;
   });
-  expect(lines[0]).toContain('WatchedFiles');
+  expect(lines[0]).toContain('PoolUser');
   const internal = `// @ts-expect-error it is not packed
     await import('rserpool/internal').catch(({ code }) => console.log(code));`;
   writeFileSync(join(project, 'exports.mts'), [...lines, internal].join('\n'));

@@ -3,7 +3,7 @@ import { request as httpsRequest } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { Agent, buildConnector, request } from 'undici';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { PoolAgent, poolConnector } from '../src/agent.ts';
+import { PoolAgent, type PoolAgentOptions, poolConnector } from '../src/agent.ts';
 import { BalancingAgent } from '../src/pools/balancing-agent.ts';
 import { closedPort, host, listen, poolOf, stopClock } from './pools.ts';
 
@@ -64,6 +64,18 @@ test.each([undefined, 'Web', { pools: ['Web'] }, { pools: { 'http://web': 'Web' 
   'the options %j are refused with an example',
   (options) => expect(() => new PoolAgent(options as never)).toThrow("{ 'web.pool': 'Web' }"),
 );
+
+test.each([
+  ['PoolAgent', (options: PoolAgentOptions) => new PoolAgent(options)],
+  ['poolConnector', poolConnector],
+])('%s rejects the removed switch with its upgrade step', async (_, start) => {
+  const options = { ...(await poolOf([])).client, pools };
+  const withSwitch = { ...options, compatibility: '0.2' };
+  expect(() => start(withSwitch)).toThrow('compatibility: removed in 1.0. Remove it');
+  vi.stubEnv('RSERPOOL_COMPATIBILITY', '0.2');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(() => start(options)).toThrow('RSERPOOL_COMPATIBILITY: removed in 1.0. Remove it');
+});
 
 test.each([
   ['hangs', 1],
