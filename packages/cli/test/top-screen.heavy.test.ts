@@ -82,12 +82,12 @@ test('long names leave room for the state and the reason, and hosts of one domai
   ]);
 });
 
-test('the sessions that servers report have a column, but not in a pipe', () => {
+test('the sessions that servers report have a column, also in a pipe', () => {
   const holding = [server(1, 'web-1', { sessions: 12 }), server(2, 'web-2', { sessions: 30 })];
   expect(poolLines(holding, 90).slice(0, 3)).toEqual([
     'POOL    SERVER      LOAD   ERRORS  LATENCY  SESSIONS  HOME  HOST   VERSION  STATE',
     'orders  2            15 %                   42',
     '        0x00000002   20 %  0 %     31 ms    30        R1    web-2  1.4      serving',
   ]);
-  expect(poolLines(holding, Infinity)).toEqual(poolLines([server(1, 'web-1'), server(2, 'web-2')], Infinity));
+  expect(poolLines(holding, Infinity)).toEqual(poolLines(holding, 200));
 });

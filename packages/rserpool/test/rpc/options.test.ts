@@ -1,5 +1,5 @@
 // `rserpool/rpc` ignores no argument.
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import * as root from '../../src/index.ts';
 import { handler } from '../../src/rpc/handler.ts';
 import * as rpc from '../../src/rpc/index.ts';
@@ -164,4 +164,12 @@ test('testPool moves a session after each call, and survives a crash of its serv
   expect([await counter.add(), await counter.add(), instances.size]).toEqual([1, 2, 2]);
   await pool.crashServers();
   expect(await counter.add()).toBe(3);
+});
+
+test.each(['serve', 'handler', 'connect'] as const)('%s rejects RSERPOOL_COMPATIBILITY', async (name) => {
+  vi.stubEnv('RSERPOOL_COMPATIBILITY', '0.2');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(await messageOf(() => entries[name]({}))).toContain(
+    'RSERPOOL_COMPATIBILITY: removed in 1.0. Remove it',
+  );
 });
