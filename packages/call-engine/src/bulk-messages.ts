@@ -1,10 +1,9 @@
-// From version 5 on, a large binary item or upload part is a message of its own, after its head. The sender then need not copy it behind the
+// A large binary item or upload part is a message of its own, after its head. The sender then need not copy it behind the
 // head, and the receiver need not copy it out again to give the application a whole ArrayBuffer.
 import { PayloadProtocol } from '@rserpool/core';
 import type { Message } from '@rserpool/core';
 import { callMessage } from './call-messages.ts';
 import type { CallReply, CallRequest, Received } from './call-messages.ts';
-import { versionWith } from './call-versions.ts';
 import { bufferOver, isBuffer } from './value-notes.ts';
 import { isBulk } from './values.ts';
 import type { EncodedValue } from './values.ts';
@@ -16,8 +15,8 @@ function isChunk({ type }: Head): boolean {
   return type === 'item' || type === 'part';
 }
 
-export function travelsAsBulk(version: number, head: Head, value: EncodedValue): value is Uint8Array {
-  return typeof value === 'object' && isBulk(value) && isChunk(head) && version >= versionWith.bulk;
+export function travelsAsBulk(head: Head, value: EncodedValue): value is Uint8Array {
+  return typeof value === 'object' && isBulk(value) && isChunk(head);
 }
 
 /**

@@ -56,9 +56,13 @@ export const callFailures = {
   reconciliationRequired: 'reconciliation-required',
   /** A server was lost with more of an upload than its caller keeps. */
   uploadLost: 'upload-lost',
-  /** The call needs a newer version of the format than any server speaks. */
+  /** The servers speak only an earlier version of the format. */
   oldServer: 'old-server',
 } as const;
+
+/** For a peer that speaks only an earlier version of the format. */
+export const upgradeAdvice =
+  'Upgrade every process to rserpool 0.8.0 first, and remove any compatibility setting.';
 
 /** What an error reply carries. */
 export function failureOf(value: unknown): CallFailure {

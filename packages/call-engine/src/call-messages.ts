@@ -2,7 +2,6 @@
 import { PayloadProtocol } from '@rserpool/core';
 import type { Message } from '@rserpool/core';
 import { concatenate, decodeUtf8, encodeUtf8 } from '@rserpool/core/internal';
-import { callVersion, versionWith } from './call-versions.ts';
 import { isHistoryName } from './history-name.ts';
 import { measureJson } from './json-measure.ts';
 import { unpack } from './packed/unpack.ts';
@@ -11,7 +10,10 @@ import { isBuffer, toBuffer } from './value-notes.ts';
 import { decodeText } from './values.ts';
 import type { EncodedValue } from './values.ts';
 
-/** A server of version 1 does not answer `hello`, but it refuses a call with this number. Newer servers ignore that call. */
+/** The version of the format. A peer that speaks only an earlier one is told to upgrade, and makes or gets no calls. */
+export const callVersion = 6;
+
+/** A client sends a call with this number after `hello`, and servers ignore it. Only a server of version 1 answers, which shows its version. */
 export const probeId = 0;
 
 /** No handler has this name. The call only gets a new cookie. */
@@ -47,7 +49,7 @@ export interface Hello {
   readonly type: 'hello';
   /** Drawn at random. With the number of a call it makes the call's key. */
   readonly session: string;
-  /** Version 1: whether the connection is a session, and the number of the state that its caller holds. */
+  /** Always false and 0 from version 2 on, but a server of 0.8.0 demands both. */
   readonly hasState: boolean;
   readonly state: number;
   /** While calls run, the caller wants to hear of the server this often. */
@@ -60,7 +62,7 @@ export interface Hello {
   readonly version?: number;
 }
 
-/** Carries the input. Of what is optional, version 1 has only `meta`. */
+/** Carries the input. */
 export interface CallHead {
   readonly type: 'call';
   readonly id: number;
@@ -79,7 +81,7 @@ export interface CallHead {
   readonly key?: string | undefined;
   /** For the call's key, in place of its number: that of the call which it repeats. */
   readonly repeats?: number | undefined;
-  /** The call's key, and those of its inner calls, do not depend on the order of properties. */
+  /** The call's key does not depend on the order of properties. */
   readonly sorted?: boolean | undefined;
   /** The last that a server has said of this call in `progress`. */
   readonly resume?: string | undefined;
@@ -94,13 +96,13 @@ export interface CallHead {
   readonly upload?: string | undefined;
   /** The caller holds a journal of this call. With a state, the cookie decides whether the call continues one. */
   readonly journal?: boolean | undefined;
-  /** A server without steps may have run it, so steps would repeat its effects under other keys. */
+  /** From a client of 0.8.0: a server without steps may have run it, so steps would repeat its effects under other keys. */
   readonly ranOld?: boolean | undefined;
   /** The stream has steps, and runs again only to end where its reader has left. */
   readonly departure?: Departure | undefined;
   /** The caller only relays the call for a web page, which holds the state and the journal. */
   readonly page?: PageRouting | undefined;
-  /** Whether the page has lost an earlier run, rather than left it between two steps. Pages of 0.4 do not say. */
+  /** Whether the page has lost an earlier run, rather than left it between two steps. */
   readonly interrupted?: boolean | undefined;
   /** For a service with owners, in place of `key`, into which a gateway has put its own idea of who calls. */
   readonly ownerKey?: string | undefined;
@@ -112,7 +114,7 @@ export interface CallHead {
  * How a page confirms its journal.
  *
  * - `returning`: at the same relay, so the run continues.
- * - `balanced`: the same, but while no step is running, it may make the call again elsewhere. Servers of 0.4 take this for `returning`.
+ * - `balanced`: the same, but while no step is running, it may make the call again elsewhere.
  * - `roaming`: by making the call again.
  */
 export type PageRouting = 'returning' | 'balanced' | 'roaming';
@@ -149,7 +151,7 @@ export type CallRequest =
   | { readonly type: 'segment'; readonly id: number }
   /** The caller holds this many segments of the call's journal. It also follows the last `segment`. */
   | { readonly type: 'held'; readonly id: number; readonly segments: number }
-  /** The caller holds the oldest checkpoint of this call that it has not acknowledged yet. */
+  /** The caller holds the state that a `progress` with `commit` has named. */
   | { readonly type: 'ack'; readonly id: number }
   /** Carries the next part of an upload, or says that there are no more. */
   | { readonly type: 'part' | 'end'; readonly id: number }
@@ -166,13 +168,13 @@ export interface Welcome {
   readonly keys: readonly string[];
   /** The service has a method 'save' that clients may not call. */
   readonly hidesSave?: boolean | undefined;
-  /** From version 3 on: the service has a method that must not run twice. */
+  /** The service has a method that must not run twice. */
   readonly hasOnce?: boolean | undefined;
-  /** The service has the option `owner`, so it uses a call's `ownerKey`. Releases up to 0.4.0 do not say. */
+  /** The service has the option `owner`, so it uses a call's `ownerKey`. */
   readonly hasOwners?: boolean | undefined;
   /** The server's label `host`, for error messages. */
   readonly hostName?: string | undefined;
-  /** Whether a client may compare this server with others, and overrule the policy. Releases before 0.4 do not say. */
+  /** Whether a client may compare this server with others, and overrule the policy. */
   readonly compare?: boolean | undefined;
 }
 
@@ -193,7 +195,7 @@ export interface CallStatus {
 }
 
 export interface AnswerDetails {
-  /** In `progress`. Clients before 0.5 ignore it. */
+  /** In `progress`. */
   readonly status?: CallStatus | undefined;
   /** The handler goes on when the application asks for the next item. Says whether it has changed the state so far. */
   readonly paced?: 'unchanged' | 'changed' | undefined;
@@ -207,11 +209,9 @@ export interface AnswerDetails {
   readonly history?: string | undefined;
   /** The server has seen the cancellation of a stream with a `key`, and the history has what it has done so far. */
   readonly cancelled?: boolean | undefined;
-  /** An inner call has a key that version 2 would not give it, so the call must not run again at such a server. */
-  readonly sorted?: boolean | undefined;
   /** What the next server needs to know if the call runs again. Only servers read it. */
   readonly resume?: string | undefined;
-  /** The handler waits for `ack`. A `checkpoint` has committed changes of the call; `defaults` only hands over those of a new state. */
+  /** The handler waits for `ack`. `defaults` hands over those of a new state. Only a server of 0.8.0 sends `checkpoint`, for changes of the call. */
   readonly commit?: 'checkpoint' | 'defaults' | undefined;
   /** In `journal`, which may carry a segment: the caller begins an empty journal, or sends the one that it holds. */
   readonly opens?: 'new' | 'held' | undefined;
@@ -236,7 +236,7 @@ export const noStreamRoom = 'max-streams';
 export interface Away {
   readonly type: 'away';
   readonly id: number;
-  /** 'moved', 'overloaded', 'max-streams', 'no-state', or why the cookie was refused. */
+  /** 'moved', 'overloaded', 'max-streams', 'no-state', or why the cookie or the client was refused. */
   readonly reason: string;
   readonly begun: readonly number[];
   /** The identifier of a server that has fewer sessions. */
@@ -336,7 +336,7 @@ function isReply(head: Fields): head is Fields & CallReply {
       );
     case 'welcome': {
       const { version, methods, keys } = head;
-      const isKnown = isCount(version) && version >= versionWith.tokens && version <= callVersion;
+      const isKnown = isCount(version) && version <= callVersion;
       return isKnown && isList(methods, isText) && isList(keys, isText) && isMaybe(head['hostName'], isText);
     }
     case 'away':

@@ -1,5 +1,5 @@
-// The name of a session's history stands in the readable header of its whole cookies, so a client knows it from a token alone. Servers of
-// version 2 count the header's sequence up, which takes the name away again (docs/reference/formats/calls.md).
+// The name of a session's history stands in the readable header of its whole cookies, so a client knows it from a token alone. A stored token
+// of version 2 has no history (docs/reference/formats/calls.md).
 import type { CookieOrder } from '@rserpool/core';
 import { decodeHeader, nameOf, partsOf } from '@rserpool/core/internal';
 import { fromBase64, toBase64 } from './value-notes.ts';
@@ -41,14 +41,14 @@ export function historyNameOf(cookie: Uint8Array): string | undefined {
   return toBase64(viewed);
 }
 
-/** What keeps a given key to the session of this cookie. Servers of version 2 ignore the mark, but keep the session's number in the header. */
+/** What keeps a given key to the session of this cookie. A cookie of version 2 has no history for that, but the session's number in its header. */
 export function keyMarkOf(cookie: Uint8Array): string {
   const header = decodeHeader(partsOf(cookie)[0]);
-  const isOld = typeof header !== 'string' && historyNameOf(cookie) === undefined;
-  return isOld ? `${sessionKeyMark}${header.sessionId}` : sessionKeyMark;
+  const isVersion2 = typeof header !== 'string' && historyNameOf(cookie) === undefined;
+  return isVersion2 ? `${sessionKeyMark}${header.sessionId}` : sessionKeyMark;
 }
 
-/** What version 2 makes the keys of calls from. Each save gives another one. */
+/** What the keys of calls are made from if their token is of version 2. */
 export function tokenNameOf(cookie: Uint8Array): string {
   return toBase64(nameOf(cookie));
 }

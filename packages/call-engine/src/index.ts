@@ -22,27 +22,13 @@ export { CallServer } from './server/call-server.ts';
 export { graceMs } from './server/client-link.ts';
 export type { Journal, JournalCipher } from './server/journal.ts';
 export { KeptState } from './server/kept-state.ts';
-export type { KeyOrder } from './server/key-scheme.ts';
 export { ResultPacker } from './server/result-packer.ts';
 export { isAtPaidCheckpoint, joinResume, repeatsEffects, splitResume } from './server/resume.ts';
-export type { CallKind, CallService, CheckpointEnd, RunningCall, ServedCall } from './server/served-call.ts';
+export type { CallService, RunningCall, ServedCall } from './server/served-call.ts';
 export { callEndings } from './server/call-ending.ts';
 export type { CallEnding } from './server/call-ending.ts';
 export type { CallMeter, CallServerOptions, JournalCiphers } from './server/server-options.ts';
 export type { StateKey, StateSealing } from './server/state-cookies.ts';
-export { isPlainJson } from './state-fields.ts';
-export * from './value-codec.ts';
-export { jsonCopy } from './value-notes.ts';
-export { isValueLimitError, maxDepth as maxValueDepth } from './value-writer.ts';
-export type { Instances } from './value-writer.ts';
-export {
-  canonicalForm,
-  decodeText,
-  encodeValue,
-  jsonOf,
-  maxValueBytes,
-  sortedForm,
-  textOfValue,
-  withinLimit,
-} from './values.ts';
+export { maxDepth as maxValueDepth } from './value-writer.ts';
+export { decodeText, encodeValue, maxValueBytes, sortedForm, textOfValue, withinLimit } from './values.ts';
 export type { EncodedValue } from './values.ts';

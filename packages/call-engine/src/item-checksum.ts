@@ -1,16 +1,15 @@
 import { streamWindow } from './call-messages.ts';
 import type { CallHead } from './call-messages.ts';
-import { versionWith } from './call-versions.ts';
 import { canonicalForm, isBulk } from './values.ts';
 import type { EncodedValue } from './values.ts';
 
 /**
- * How large binary items are hashed. `words` is much faster, but needs version 5 on both sides. All other items are hashed alike. So are
- * those of the first credit window, since a client cannot stop a replay at an older server before its end.
+ * How large binary items are hashed. `words` is much faster. All other items are hashed alike, and so are those of the first
+ * credit window.
  */
 export type ChecksumAlgorithm = 'bytes' | 'words';
 
-/** Ends the text of a checksum once it differs from what `bytes` would give. Older servers ignore it in a checkpoint. */
+/** Ends the text of a checksum once it differs from what `bytes` would give. */
 const wordsTag = '-w';
 
 export function hasWordsTag(checksum: string | undefined): boolean {
@@ -18,11 +17,11 @@ export function hasWordsTag(checksum: string | undefined): boolean {
 }
 
 /**
- * The algorithm of one run of a stream, which client and server derive from the same head. `words` is only for streams that the client can
- * replay at an older server. That excludes sessions, whose state depends on where a run starts, and browser clients, whose next relay may be older.
+ * The algorithm of one run of a stream, which client and server derive from the same head. Peers of 0.8.0 derive it in the same way, so
+ * the streams of sessions and of browser clients keep `bytes`.
  */
-export function checksumAlgorithmOf(version: number, head: CallHead): ChecksumAlgorithm {
-  if (version < versionWith.bulk || head.session !== undefined || head.page !== undefined) return 'bytes';
+export function checksumAlgorithmOf(head: CallHead): ChecksumAlgorithm {
+  if (head.session !== undefined || head.page !== undefined) return 'bytes';
   return head.received === 0 || hasWordsTag(head.checksum) ? 'words' : 'bytes';
 }
 
@@ -34,7 +33,7 @@ export class ItemChecksum {
   #low: number;
   #tag: typeof wordsTag | '';
 
-  /** With `count` and `text`, it resumes after the items of another run. `text` is undefined if the caller keeps no checksum. */
+  /** With `count` and `text`, it resumes after the items of another run. */
   constructor(algorithm: ChecksumAlgorithm, count = 0, text?: string) {
     const [high = 1, low = 1] = text?.split('-', 2).map((part) => Number.parseInt(part, 16)) ?? [];
     this.algorithm = algorithm;

@@ -67,7 +67,6 @@ const answerForms: FieldForms<Answer> = {
   isPacked: 'json',
   history: 'json',
   cancelled: 'json',
-  sorted: 'json',
   resume: 'json',
   commit: 'json',
   opens: 'json',

@@ -1,10 +1,9 @@
-// From version 2 on there is a second form for the heads of ordinary calls and results, since JSON takes a tenth of a call's CPU time: a byte for the
+// There is a second form for the heads of ordinary calls and results, since JSON takes a tenth of a call's CPU time: a byte for the
 // type, then numbers in LEB128, and texts behind their length (docs/reference/formats/calls.md).
 import { PayloadProtocol } from '@rserpool/core';
 import type { Message } from '@rserpool/core';
 import { allocate, borrowUtf8, decodeUtf8 } from '@rserpool/core/internal';
 import type { Answer, CallHead, CallReply, CallRequest, Received } from './call-messages.ts';
-import { versionWith } from './call-versions.ts';
 import { isHistoryName } from './history-name.ts';
 import { unpack } from './packed/unpack.ts';
 import {
@@ -17,14 +16,12 @@ import {
 import { decodeText } from './values.ts';
 import type { EncodedValue } from './values.ts';
 
-/** Version 3 adds the types 3 and 4, and version 4 the rest. */
 const shortType = { call: 1, result: 2, detailedResult: 3, open: 4, journal: 5, held: 6 } as const;
 const flag = { firm: 1, whole: 2, sorted: 4 } as const;
 const resultFlag = { effect: 1, text: 2, finished: 4, packed: 8 } as const;
 
 /** @returns undefined if the message needs a head in JSON */
 export function shortMessage(
-  version: number,
   head: CallRequest | CallReply,
   value: EncodedValue,
   cookie?: Uint8Array,
@@ -48,12 +45,7 @@ export function shortMessage(
   if (head.type === 'result' && (typeof value !== 'object' || head.isPacked === true))
     return shortResult(head, value, cookie);
   if (typeof value === 'object') return undefined;
-  if (
-    head.type === 'open' &&
-    version >= versionWith.checkpoints &&
-    head.maxAgeMs !== 0 &&
-    fitsShortOpen(head)
-  ) {
+  if (head.type === 'open' && head.maxAgeMs !== 0 && fitsShortOpen(head)) {
     writer
       .begin(shortType.open)
       .number(head.session)
@@ -72,7 +64,6 @@ export function shortMessage(
   return writer.text(method).text(key).end(value);
 }
 
-/** Only a client of version 3 is told any details. */
 function shortResult(head: Answer, value: EncodedValue, cookie?: Uint8Array): Message | undefined {
   const { id, state, effect, history, isText, isPacked, finished } = head;
   if (!fitsShortResult(head)) return undefined;

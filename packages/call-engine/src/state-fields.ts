@@ -3,13 +3,12 @@ import { forEachMember } from './json-members.ts';
 import { defineLazy, lazyTextOf } from './lazy-fields.ts';
 import { applyNotes, define } from './value-notes.ts';
 import { ValueWriter, cannotTravel, hiddenKeyOf, hiddenProperty } from './value-writer.ts';
-import type { Instances } from './value-writer.ts';
 import { encodeText, jsonPart, notesMark, notesOf, requiredMark } from './values.ts';
 
 /** By name, the encoded value of each field. */
 export type Fields = ReadonlyMap<string, string>;
 
-// Fields without JSON. A server of version 1 would give them their default, which is right only for the first.
+// Fields without JSON. Stored states have these texts, and another text for the same value would count as a change.
 const undefinedAsByDefault = `${notesMark}[]`;
 const setToUndefined = `${requiredMark}[]`;
 const deleted = `${requiredMark}deleted`;
@@ -32,14 +31,10 @@ export function shapeOf(state: object, outside?: ReadonlySet<PropertyKey>): Stat
 }
 
 /** @throws TransportError invalid-argument with the path of what cannot travel */
-export function fieldsOf(
-  state: object,
-  { names, defined, outside }: StateShape,
-  instances?: Instances,
-): Map<string, string> {
+export function fieldsOf(state: object, { names, defined, outside }: StateShape): Map<string, string> {
   const hidden = hiddenKeyOf(state, outside);
   if (hidden !== undefined) throw cannotTravel(`this.${String(hidden)}`, hiddenProperty);
-  const writer = new ValueWriter('this', true, instances);
+  const writer = new ValueWriter('this', true);
   const fields = new Map<string, string>();
   let keys = Object.keys(state).filter((name) => outside?.has(name) !== true);
   if (keys.some((name, index) => name !== names[index])) {
@@ -123,13 +118,6 @@ export function withoutFields(fields: Fields, names: readonly string[]): Map<str
   return new Map([...rest, ...fieldsOf(values, shapeOf(values))]);
 }
 
-/** Whether the JSON of the fields says all about them. */
-export function isPlainJson(fields: Fields): boolean {
-  for (const text of fields.values())
-    if (text !== undefinedAsByDefault && text.includes(notesMark)) return false;
-  return true;
-}
-
 /** Names of the fields that differ. */
 export function changedNames(before: Fields, after: Fields): string[] {
   const names = [];
@@ -156,14 +144,12 @@ export interface CookieHead {
 
 /**
  * Up to seven lines: the number, the JSON of the named fields, those that have none, notes, the history, the open calls, and the span of the
- * largest value in that JSON. Version 1 reads the first three, version 2 four, and version 3 five.
- * @param needsNotes a field of the state has required notes, even if it is not named
+ * largest value in that JSON.
  */
 export function cookieText(
   { number, history, openCalls }: CookieHead,
   fields: Fields,
   names: Iterable<string>,
-  needsNotes: boolean,
 ): string {
   let [largest, span] = [largeFieldLength, ''];
   let values = '';
@@ -179,8 +165,7 @@ export function cookieText(
       [largest, span] = [json.length, `${values.length - json.length} ${values.length}`];
     if (json !== text) notes += key + JSON.stringify(text.slice(json.length));
   }
-  // Version 1 cannot read a number with a mark, and sends the session away rather than spoil its state.
-  const plain = `${number}${needsNotes ? '!' : ''}\n{${values.slice(1)}}`;
+  const plain = `${number}\n{${values.slice(1)}}`;
   const last = history === undefined || span === '' ? openCalls : `${openCalls ?? ''}\n${span}`;
   const rest = last === undefined ? history : `${history ?? ''}\n${last}`;
   if (rest !== undefined) return `${plain}\n{${removed.slice(1)}}\n{${notes.slice(1)}}\n${rest}`;
@@ -202,7 +187,7 @@ export function readCookieText(text: string, fields: Map<string, string>): Cooki
   forEachMember(removed, (name) => fields.delete(name));
   forEachMember(notes, (name, json) => fields.set(name, (fields.get(name) ?? '') + String(JSON.parse(json))));
   return {
-    number: Number.parseInt(number),
+    number: Number.parseInt(number), // in a stored cookie, a '!' may follow
     history: history === '' ? undefined : history,
     openCalls: openCalls === '' ? undefined : openCalls,
   };

@@ -31,7 +31,7 @@ const leaves = {
   'array-buffer': (text) => fromBase64(text).buffer,
 } satisfies Record<string, (text: string) => unknown>;
 
-/** Without these notes a value is what version 1 has always made of it, so its peers get the JSON alone. */
+/** Without these notes a value is nearly the same. Idempotency keys leave them out, so this list must not change. */
 export const optionalNotes: ReadonlySet<NoteType> = new Set([
   'undefined',
   '-0',
@@ -142,28 +142,6 @@ function slotAt(root: object, path: Path): Slot {
     slot = { holder, key, json: holder[key] };
   }
   return slot;
-}
-
-/**
- * What `JSON.stringify` makes of a value: `toJSON` is called, a date is a text, and NaN is null.
- * @param refusal makes the error for a value whose content JSON would drop or garble, such as a Map
- */
-export function jsonCopy(value: unknown, refusal: (what: string) => Error): unknown {
-  const json = JSON.stringify(value, function (this: Record<string, unknown>, key, member: unknown) {
-    const isRich = typeof member === 'object' || typeof member === 'bigint';
-    if (isRich && withoutJson.has(tagOf(member))) throw refusal(tagOf(member));
-    // Some libraries, such as Vega-Lite, give every Set a `toJSON` for their own use.
-    const given = this[key];
-    if (given !== member && isPlainCollection(given)) throw refusal(tagOf(given));
-    return member;
-  }) as string | undefined;
-  return json === undefined ? undefined : JSON.parse(json);
-}
-
-const withoutJson = new Set(['BigInt', 'Map', 'Set', 'Uint8Array', 'ArrayBuffer']);
-
-function isPlainCollection(value: unknown): boolean {
-  return value instanceof Object && (value.constructor === Set || value.constructor === Map);
 }
 
 export function tagOf(value: unknown): string {

@@ -1,8 +1,8 @@
-// A value travels as JSON. Notes beside it say what JSON has lost, so plain data has no notes and peers that know none can read it.
+// A value travels as JSON. Notes beside it say what JSON has lost, so most values have no notes.
 import { TransportError } from '@rserpool/core';
 import { dateJson } from './date-json.ts';
 import { lazyTextOf } from './lazy-fields.ts';
-import { copyRecord, isBuffer, jsonCopy, tagOf, toBase64 } from './value-notes.ts';
+import { copyRecord, isBuffer, tagOf, toBase64 } from './value-notes.ts';
 import type { Note, NoteType, Path } from './value-notes.ts';
 
 /** Deeper values could overflow the stack of whoever reads them. */
@@ -18,16 +18,12 @@ interface Place {
 }
 
 /**
- * What becomes of an instance of a class, and of an object with `toJSON`. Both would arrive as something else than their type says.
- * A function copies them, and gets the name of each class that is lost.
+ * Turns values into what `JSON.stringify` keeps whole, and notes. It finds objects that occur twice, also in different values. It rejects
+ * instances of classes and objects with `toJSON`, which would arrive as something else than their type says.
  */
-export type Instances = 'copy' | 'reject' | ((className: string) => void);
-
-/** Turns values into what `JSON.stringify` keeps whole, and notes. It finds objects that occur twice, also in different values. */
 export class ValueWriter {
   readonly #name: string;
   readonly #isState: boolean;
-  readonly #instances: Instances;
   /** The first object, and the others. Most inputs are a single one, and a Map takes longer to make than they do. */
   #top: { readonly value: object; readonly place: Place } | undefined;
   #places: Map<object, Place> | undefined;
@@ -37,10 +33,9 @@ export class ValueWriter {
 
   /**
    * @param name of the whole, for errors
-   * @param isState also refuse getters, hidden properties and `toJSON`. An argument is a copy, but a state must not notice that it is one.
+   * @param isState also refuse getters and hidden properties. An argument is a copy, but a state must not notice that it is one.
    */
-  constructor(name: string, isState: boolean, instances: Instances = 'copy') {
-    this.#instances = instances;
+  constructor(name: string, isState: boolean) {
     this.#name = name;
     this.#isState = isState;
   }
@@ -70,27 +65,21 @@ export class ValueWriter {
         return this.#note('undefined', { parent, key }, null);
       case 'object':
         if (value === null) return null;
-        if (!this.#isState && needsToJson(value)) return this.#visitToJson(value, parent, key);
+        if (!this.#isState && needsToJson(value)) throw this.#refusalOfToJson(value, { parent, key });
         return this.#visitOnce(value, parent, key);
       default:
         throw this.#refusal({ parent, key }, `a ${typeof value}`);
     }
   }
 
-  /** Whoever writes a `toJSON` expects JSON's rules for all that it returns. */
-  #visitToJson(value: object, parent: Place | undefined, key: string | number): unknown {
-    this.#onClass(value, { parent, key });
-    if (this.#instances === 'reject')
-      throw this.#refusal({ parent, key }, "an object with 'toJSON'", remedyForToJson);
-    const refusal = (what: string): Error =>
-      this.#refusal({ parent, key }, `a toJSON that returns a ${what}`);
-    const json = (jsonCopy({ [key]: value }, refusal) as Readonly<Record<string, unknown>>)[key];
-    return json === undefined && parent !== undefined ? undefined : this.#visit(json, parent, key);
+  #refusalOfToJson(value: object, step: Step): TransportError {
+    const what = classOf(value) === 'Object' ? "an object with 'toJSON'" : `an instance of ${classOf(value)}`;
+    return this.#refusal(step, what, remedyForToJson);
   }
 
   #visitOnce(value: object, parent: Place | undefined, key: string | number): unknown {
     const place: Place = { parent, key, depth: (parent?.depth ?? 0) + 1, json: undefined };
-    if (place.depth > maxDepth) throw this.#limitError(place, `nested more than ${maxDepth} deep`);
+    if (place.depth > maxDepth) throw this.#refusal(place, `nested more than ${maxDepth} deep`);
     const first = this.#top?.value === value ? this.#top.place : this.#places?.get(value);
     if (first === undefined) {
       if (this.#top === undefined) this.#top = { value, place };
@@ -104,8 +93,8 @@ export class ValueWriter {
 
   #visitObject(value: object, place: Place): unknown {
     if (Array.isArray(value)) {
-      if (value.constructor !== Array) this.#onClass(value, place, 'Array');
-      if (this.#isState || this.#instances === 'reject') this.#checkBuiltIn(value, place, 'Array');
+      if (value.constructor !== Array) this.#checkClass(value, place, 'Array');
+      this.#checkBuiltIn(value, place, 'Array');
       return this.#visitArray(value, place);
     }
     const prototype = prototypeOf(value);
@@ -115,15 +104,15 @@ export class ValueWriter {
     // By tag, since test runners such as Jest have classes of their own for all of these.
     const tag = tagOf(value);
     if (tag === 'Object' && !hasBehaviour(prototype)) {
-      this.#onClass(value, place);
+      this.#checkClass(value, place, 'Object');
       return this.#visitRecord(value, place);
     }
     if (tag === 'Uint8Array') return this.#note('bytes', place, toBase64(value as Uint8Array));
     if (tag === 'ArrayBuffer')
       return this.#note('array-buffer', place, toBase64(new Uint8Array(value as ArrayBuffer)));
     if (tag !== 'Map' && tag !== 'Set' && tag !== 'Date') {
-      const general = this.#instances === 'reject' ? remedyForInstance(value) : undefined;
-      throw this.#refusal(place, `an instance of ${classOf(value)}`, remedyFor(value, tag) ?? general);
+      const remedy = remedyFor(value, tag) ?? remedyForInstance(value);
+      throw this.#refusal(place, `an instance of ${classOf(value)}`, remedy);
     }
     this.#checkBuiltIn(value, place, tag);
     if (tag === 'Date') return this.#note('date', place, dateJson(value as Date));
@@ -131,12 +120,10 @@ export class ValueWriter {
     return this.#note(tag === 'Map' ? 'map' : 'set', place, members);
   }
 
-  /** The value will arrive without its class, if it has one. */
-  #onClass(value: object, step: Step, plainClass = 'Object'): void {
-    const instances = this.#instances;
-    if (instances === 'copy' || classOf(value) === plainClass) return;
-    if (instances !== 'reject') instances(classOf(value));
-    else throw this.#refusal(step, `an instance of ${classOf(value)}`, remedyForInstance(value));
+  /** Compares names, since a plain value may come from another realm. */
+  #checkClass(value: object, step: Step, plainClass: 'Object' | 'Array'): void {
+    if (classOf(value) !== plainClass)
+      throw this.#refusal(step, `an instance of ${classOf(value)}`, remedyForInstance(value));
   }
 
   /** What a subclass or an assignment has added to a collection would not arrive. */
@@ -181,15 +168,9 @@ export class ValueWriter {
     this.#pathsLength += lengthOf(path) + (type === 'same' ? lengthOf(more) : 0);
     // An array that was indexed by a large identifier has billions of holes.
     if (this.#notes.length === maxNotes || this.#pathsLength > maxPathsLength)
-      throw this.#limitError(step, 'beyond what fits into a message');
+      throw this.#refusal(step, 'beyond what fits into a message');
     this.#notes.push(more === undefined ? [type, path] : [type, path, more]);
     return json;
-  }
-
-  #limitError(step: Step, what: string): TransportError {
-    const error = this.#refusal(step, what);
-    limitErrors.add(error);
-    return error;
   }
 
   #refusal(step: Step, what: string, remedy?: string): TransportError {
@@ -203,14 +184,6 @@ type Step = Pick<Place, 'parent' | 'key'>;
 const maxNotes = 100_000;
 /** Each note repeats its whole path, so a small value with a long key or deep nesting can have gigabytes of notes. */
 const maxPathsLength = 4 * 1_048_576;
-
-/** Released programs see these with the code 'invalid-argument', like the errors for unsupported types. */
-const limitErrors = new WeakSet<TransportError>();
-
-/** Whether serialising a value failed because of its size or depth. */
-export function isValueLimitError(thrown: unknown): boolean {
-  return thrown instanceof TransportError && (thrown.code === 'message-size' || limitErrors.has(thrown));
-}
 
 function lengthOf(path: Path = []): number {
   let length = 0;

@@ -1,10 +1,9 @@
 // Inputs, results, items and fields of a state as they travel: JSON, and behind a tab the notes, if there are any.
 import { TransportError } from '@rserpool/core';
 import { textBytes } from '@rserpool/wire';
-import { addMember, applyNotes, isBuffer, jsonCopy, optionalNotes, tagOf, toBuffer } from './value-notes.ts';
+import { addMember, applyNotes, isBuffer, optionalNotes, tagOf, toBuffer } from './value-notes.ts';
 import type { Note } from './value-notes.ts';
 import { ValueWriter } from './value-writer.ts';
-import type { Instances } from './value-writer.ts';
 
 /** Size of an input, a result or an item. With its head it fits into a message of 1 MiB, the most that a transport carries. */
 export const maxValueBytes = 1_048_576 - 4_096;
@@ -22,9 +21,9 @@ export type EncodedValue = string | Uint8Array | undefined;
  * @param name of the value, for errors
  * @throws TransportError invalid-argument with the path of what cannot travel, message-size
  */
-export function encodeValue(value: unknown, name = 'value', instances?: Instances): EncodedValue {
+export function encodeValue(value: unknown, name = 'value'): EncodedValue {
   if (value === undefined) return undefined;
-  const encoded = isBytes(value) ? copyOf(value) : textOfValue(value, name, instances);
+  const encoded = isBytes(value) ? copyOf(value) : textOfValue(value, name);
   return withinLimit(encoded, name);
 }
 
@@ -45,7 +44,7 @@ export function withinLimit(encoded: EncodedValue, name: string): EncodedValue {
 
 const minBulkBytes = 8_192;
 
-/** Whether bytes are large enough for the faster paths of version 5. The limit is part of the checksum's format. */
+/** Whether bytes are large enough for a message of their own, and for the faster checksum. The limit is part of the checksum's format. */
 export function isBulk(bytes: Uint8Array): boolean {
   return bytes.length >= minBulkBytes;
 }
@@ -71,8 +70,8 @@ export function encodeText(writer: ValueWriter, field: string, value: unknown): 
  * Copies any value into one line, also bytes and `undefined`.
  * @throws TransportError invalid-argument
  */
-export function textOfValue(value: unknown, name: string, instances?: Instances): string {
-  return encodeText(new ValueWriter(name, false, instances), '', value);
+export function textOfValue(value: unknown, name: string): string {
+  return encodeText(new ValueWriter(name, false), '', value);
 }
 
 /** @throws Error for a text that is no value */
@@ -94,12 +93,7 @@ export function notesOf(text: string): readonly Note[] {
   return start < 0 ? [] : (JSON.parse(text.slice(text.indexOf('[', start))) as Note[]);
 }
 
-/** Whether a peer of version 1 would get a wrong value. */
-export function needsNotes(value: EncodedValue): boolean {
-  return typeof value === 'string' && value.includes(requiredMark);
-}
-
-/** Without optional notes: the same in both versions, so that keys and checksums are too. */
+/** Without optional notes, which go into neither keys nor checksums. */
 export function canonicalForm(value: EncodedValue): EncodedValue {
   return typeof value !== 'string' || value.includes(requiredMark) ? value : jsonPart(value);
 }
@@ -126,32 +120,8 @@ function sorted(value: unknown): unknown {
   return copy;
 }
 
-/**
- * A result or an item for a client of version 1, whose program expects JSON: a date as text, and null for NaN.
- * @throws TransportError invalid-argument if it would get a wrong value
- */
-export function forOldClient(value: EncodedValue): EncodedValue {
-  if (typeof value !== 'string') return value;
-  if (!needsNotes(value)) return jsonPart(value);
-  const refusal = (what: string): Error =>
-    new TransportError(
-      'invalid-argument',
-      `a client of rserpool 0.1 cannot receive this ${what}. Upgrade the client, or return only JSON.`,
-    );
-  return withinLimit(jsonOf(jsonCopy(decodeText(value), refusal)), 'value');
-}
-
 export function bytesOf(value: EncodedValue): Uint8Array {
   return typeof value === 'object' ? value : textBytes(value ?? '');
-}
-
-/** JSON; undefined for undefined. @throws TransportError invalid-argument */
-export function jsonOf(value: unknown): string | undefined {
-  try {
-    return JSON.stringify(value);
-  } catch (cause) {
-    throw notJson(cause);
-  }
 }
 
 function notJson(cause: unknown): TransportError {

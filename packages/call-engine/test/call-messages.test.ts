@@ -56,7 +56,7 @@ test('a short head says the same as one in JSON, and is refused if it is cut off
     fc.property(fields, fc.json(), fc.uint8Array({ minLength: 1 }), (more, value, cookie) => {
       const call = { ...head, ...more };
       const result = { type: 'result', id: more.id, state: more.at } as const;
-      const [request, reply] = [shortMessage(2, call, value), shortMessage(2, result, value, cookie)];
+      const [request, reply] = [shortMessage(call, value), shortMessage(result, value, cookie)];
       if (request === undefined || reply === undefined) throw new Error('expected short heads');
       expect(readRequest(request)).toEqual(readRequest(callMessage(call, value)));
       expect(readReply(reply)).toMatchObject({ head: result, encoded: value, cookie });
@@ -67,7 +67,7 @@ test('a short head says the same as one in JSON, and is refused if it is cut off
   );
 });
 
-test('the short heads of version 3 say the same as those in JSON, and version 2 gets none of them', () => {
+test('the short heads of `open` and of results with details say the same as those in JSON', () => {
   const maybe = <T>(value: fc.Arbitrary<T>) => fc.option(value, { nil: undefined });
   const fields = fc.record({
     id: fc.maxSafeNat(),
@@ -81,14 +81,13 @@ test('the short heads of version 3 say the same as those in JSON, and version 2 
     fc.property(fields, fc.json(), ({ id, flag, isText, maxAgeMs, history, cookie }, value) => {
       const open = { type: 'open', session: id, token: flag, maxAgeMs, history } as const;
       const inJson = callMessage(open, undefined, cookie);
-      const request = readRequest(shortMessage(3, open, undefined, cookie) ?? inJson);
+      const request = readRequest(shortMessage(open, undefined, cookie) ?? inJson);
       expect(request?.cookie).toEqual(cookie);
       expect({ ...request?.head, cookie: undefined }).toEqual(open);
-      expect(shortMessage(2, open, undefined, cookie)).toBeUndefined();
 
       const result = { type: 'result', id, state: 1, effect: flag, history, isText } as const;
       const expected = { value: isText ? value : (JSON.parse(value) as unknown), encoded: value, cookie };
-      for (const message of [shortMessage(3, result, value, cookie), callMessage(result, value, cookie)]) {
+      for (const message of [shortMessage(result, value, cookie), callMessage(result, value, cookie)]) {
         const { head: said, ...rest } = (message && readReply(message)) ?? {};
         expect(rest).toEqual(expected);
         expect({ ...said, cookie: undefined, isText }).toEqual(result);
@@ -106,9 +105,9 @@ test('the short heads of journals keep all that they are given', () => {
       const held = { type: 'held', id, segments: awaits ?? 0 } as const;
       const result = { type: 'result', id, state: 3, finished: true } as const;
       const [first, second, third] = [
-        shortMessage(4, journal, encoded),
-        shortMessage(4, held, undefined),
-        shortMessage(4, result, '1'),
+        shortMessage(journal, encoded),
+        shortMessage(held, undefined),
+        shortMessage(result, '1'),
       ];
       expect(first && readReply(first)).toMatchObject({ head: journal, encoded });
       expect([second && readRequest(second)?.head, third && readReply(third)?.head]).toEqual([held, result]);
@@ -122,8 +121,8 @@ test('a head with a field that its short form lacks is sent as JSON', () => {
     call,
     { ...call, ownerKey: 'key' },
     { ...call, ranOld: true },
-    { type: 'result', id: 1, state: 0, sorted: true },
+    { type: 'result', id: 1, state: 0, cancelled: true },
     { type: 'journal', id: 1, state: 0, effect: true },
   ] as const;
-  expect(heads.filter((head) => shortMessage(4, head, undefined) !== undefined)).toEqual([call]);
+  expect(heads.filter((head) => shortMessage(head, undefined) !== undefined)).toEqual([call]);
 });

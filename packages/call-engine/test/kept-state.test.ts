@@ -1,4 +1,4 @@
-import { textFromBytes } from '@rserpool/wire';
+import { textBytes, textFromBytes } from '@rserpool/wire';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { KeptState } from '../src/server/kept-state.ts';
@@ -80,4 +80,15 @@ test('a server of another version keeps fields that it does not know, and new on
   const newer = new KeptState(() => ({ count: 0, added: 'default' }), user.kept);
   expect(newer.read()).toEqual({ count: 1, unknown: [true], added: 'default' });
   expect(textFromBytes(user.kept[0] ?? new Uint8Array(0))).toBe('2\n{"count":1,"unknown":[true]}');
+});
+
+test('a stored state opens with a mark behind its number, and keeps the places of its checkpoints', () => {
+  const places = '"places":[["key",3,0]]';
+  const stored = `7!\n{"tags":["a"]}\n{}\n{"tags":"\\t![[\\"set\\",[\\"tags\\"]]]"}\nsecret\n{${places}}`;
+  const state = new KeptState(() => ({ tags: new Set() }), [textBytes(stored)]);
+  expect([state.number, state.read()]).toEqual([7, { tags: new Set(['a']) }]);
+  state.setOpenCalls({ unfinished: undefined });
+  const user = new User();
+  state.save(user, false, 'secret');
+  expect(textFromBytes(user.kept[0] ?? new Uint8Array(0))).toContain(places);
 });

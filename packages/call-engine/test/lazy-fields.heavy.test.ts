@@ -4,7 +4,6 @@ import { lazyTextOf } from '../src/lazy-fields.ts';
 import { FieldMeasures } from '../src/server/field-measures.ts';
 import { KeptState } from '../src/server/kept-state.ts';
 import { cookieText, fieldsOf, readCookieText, shapeOf } from '../src/state-fields.ts';
-import { losslessCodec } from '../src/value-codec.ts';
 
 const large = (text = 'é"]') => ({
   text: text.repeat(400),
@@ -30,12 +29,10 @@ class Session {
   }
 
   open(): KeptState {
-    const codec = { ...losslessCodec, isLazy: this.isLazy };
     return new KeptState(
       () => ({ clicks: 0, a: large(), b: large() }),
       this.cookies,
       undefined,
-      codec,
       undefined,
       9_000,
     );
@@ -45,6 +42,7 @@ class Session {
   call(handle: (state: State) => unknown): unknown {
     try {
       const state = this.kept.read() as State;
+      if (!this.isLazy) Object.values(state); // reading a field decodes it
       const result = structuredClone(handle(state));
       return this.kept.replace(state) ?? result;
     } catch (thrown) {
@@ -156,11 +154,8 @@ test('remembered measures and spans agree with the text of a cookie', () => {
         const [state, measures] = [{}, new FieldMeasures()];
         for (const [name, given] of assignments) {
           const fields = fieldsOf(Object.assign(state, { [name]: given }), shapeOf({}));
-          const isMarked = [...fields.values()].join().includes('\t!');
-          const textOf = (history?: string) =>
-            cookieText({ number: 0, history }, fields, fields.keys(), isMarked);
+          const textOf = (history?: string) => cookieText({ number: 0, history }, fields, fields.keys());
           const sizeBytes = Buffer.byteLength(textOf()) - 2;
-          expect(measures.needNotes(fields)).toBe(isMarked);
           for (const maxBytes of [sizeBytes, sizeBytes - 1])
             expect(measures.sizeBytesOf(fields, maxBytes)).toBe(sizeBytes);
           const read = new Map<string, string>();

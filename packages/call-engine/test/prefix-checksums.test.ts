@@ -22,8 +22,7 @@ function runAfter(
     resume: readResume(resumeText(resume)),
     state: undefined,
     history: undefined,
-    isTrusted: false,
-    placing: 'never',
+    hasSteps: false,
   });
 }
 
@@ -72,7 +71,7 @@ test('items that the client has dropped may differ in all later runs', () => {
   expect(play(runAfter(other, second.resume), other)).toBeUndefined();
 });
 
-test('a stream that began at an older server gets its checksums at the next one', () => {
+test('a stream whose checksums have given way gets new ones in its next run', () => {
   const second = runAfter(texts(20), {});
   play(second, texts(22));
   expect(play(runAfter(texts(22), second.resume), texts(22, 'b'))).toBe(1);

@@ -3,7 +3,7 @@ import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { fieldsOf, shapeOf } from '../src/state-fields.ts';
-import { decodeText, encodeValue, canonicalForm, forOldClient } from '../src/values.ts';
+import { decodeText, encodeValue, canonicalForm } from '../src/values.ts';
 import { anyValue } from './any-value.ts';
 
 const travelled = <T>(value: T): T => (decodeText(String(encodeValue([value]))) as [T])[0];
@@ -16,7 +16,7 @@ test('a value arrives as it was, with its types and the order of its keys', () =
   );
 });
 
-test('plain JSON has the bytes of JSON.stringify, and so has what old peers get of undefined and shared objects', () => {
+test('plain JSON has the bytes of JSON.stringify, and so has what goes into a key of undefined and shared objects', () => {
   fc.assert(
     fc.property(fc.json(), (json) => {
       const value: unknown = JSON.parse(json);
@@ -59,11 +59,10 @@ test.each<[string, unknown]>([
   ],
   ['a subclass of Set', Object.assign(new (class Tags extends Set {})(), { toJSON: () => ['a'] })],
   ['one that returns nothing', { toJSON: () => undefined }],
-])('a value with toJSON arrives as JSON has it, and a state refuses it: %s', (_, value) => {
-  const around = { value, twice: [value, value] };
-  expect(travelled(around)).toStrictEqual(JSON.parse(JSON.stringify(around)));
-  expect(decodeText(String(encodeValue(value)))).toStrictEqual(
-    (JSON.parse(JSON.stringify({ '': value })) as Record<string, unknown>)[''],
+])('a value with toJSON is refused, in an input and in a state: %s', (_, value) => {
+  const around = { value };
+  expect(() => encodeValue(around, 'input')).toThrow(
+    /^input\.value is .* cannot be serialised \(convert it yourself/,
   );
   expect(() => fieldsOf(around, shapeOf(around))).toThrow(/^this\.value.* cannot be serialised/);
 });
@@ -81,7 +80,15 @@ test.each<[string, unknown]>([
   [' is an instance of Float64Array', new Float64Array()],
   [' is an instance of Cache', new (class Cache extends Map {})()],
   [' is an instance of Moment', new (class Moment extends Date {})()],
-  [' is a toJSON that returns a Map', { toJSON: () => [new Map()] }],
+  [" is an object with 'toJSON'", { toJSON: () => [] }],
+  [
+    ' is an instance of Row',
+    new (class Row {
+      id = 1;
+    })(),
+  ],
+  [' is an instance of Rows', new (class Rows extends Array {})()],
+  ['.total is a property added to Array', Object.assign([1], { total: 1 })],
   ['[0] is a circular reference', circle],
   ['.Symbol(id) is a getter, a symbol key', { [Symbol('id')]: 1 }],
   ['[100000] is beyond what fits', new Array(4e9)],
@@ -99,12 +106,12 @@ test.each([
   expect(() => decodeText(text)).toThrow();
 });
 
-test('a client of 0.1 is refused a Set, also if a library has given all sets a toJSON', () => {
+test('a Set arrives as one, also if a library has given all sets a toJSON', () => {
   const before = Object.getOwnPropertyDescriptor(Set.prototype, 'toJSON');
   Reflect.set(Set.prototype, 'toJSON', () => 'a text');
   onTestFinished(() => {
     Reflect.deleteProperty(Set.prototype, 'toJSON');
     if (before !== undefined) Reflect.defineProperty(Set.prototype, 'toJSON', before);
   });
-  expect(() => forOldClient(encodeValue({ tags: new Set([1]) }))).toThrow('cannot receive this Set');
+  expect([...travelled(new Set([1]))]).toEqual([1]);
 });

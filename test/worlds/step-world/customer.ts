@@ -24,7 +24,7 @@ export class Customer {
     this.hasState = hasState;
     this.job = books.newJob();
     this.#pools = pools;
-    this.#parts = { pool: books.draw.oneOf(...pools), session: undefined, around: undefined };
+    this.#parts = { pool: books.draw.oneOf(...pools), session: undefined };
     if (hasState) this.resume(undefined);
   }
 
@@ -53,7 +53,7 @@ export class Customer {
     if (from !== undefined) books.count(from.startsWith('s2.') ? 'tokensWithJournal' : 'tokens');
     this.trace(`continues from ${from?.slice(0, 2) ?? 'nothing'}`);
     this.#parts.session?.close();
-    this.#parts = sessionOf(books.draw.oneOf(...this.#pools), undefined, { from });
+    this.#parts = sessionOf(books.draw.oneOf(...this.#pools), { from });
     if (this.#parts.session !== undefined) watchCalls(books, this.#parts.session);
   }
 

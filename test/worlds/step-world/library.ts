@@ -1,6 +1,6 @@
 // What `serve` and `connect` put together, on the hosts of a virtual world.
 import { CallScheduler, CallServer } from '@rserpool/call-engine';
-import type { JournalCipher } from '@rserpool/call-engine';
+import type { JournalCipher, RunningCall, ServedCall } from '@rserpool/call-engine';
 import { ServedSession, plainCookies } from '@rserpool/core';
 import type { ElementService, ServiceContext, UserProcess } from '@rserpool/world';
 import type { CallingPool } from '../../../packages/rserpool/src/calls/client/calling-pool.ts';
@@ -8,13 +8,12 @@ import { Handlers } from '../../../packages/rserpool/src/calls/server/handlers.t
 import type { ServiceOptions } from '../../../packages/rserpool/src/calls/server/serve-options.ts';
 import { digest } from '../../../packages/rserpool/src/calls/server/state-keys.ts';
 import { journalCiphers } from '../../../packages/rserpool/src/calls/server/steps/journal-ciphers.ts';
-import { rpcRules } from '../../../packages/rserpool/src/rpc/rules.ts';
 import type { Books } from './books.ts';
 import { newCallClient } from '@rserpool/testkit';
 
 export { CallError } from '../../../packages/rserpool/src/calls/call-error.ts';
-export type { Call, CallOptions } from '../../../packages/rserpool/src/calls/call-types.ts';
-export { sessionOf } from '../../../packages/rserpool/src/calls/client/connect.ts';
+export type { Call, CallOptions } from 'rserpool/rpc';
+export { sessionOf } from '../../../packages/rserpool/src/calls/client/session-of.ts';
 export {
   callByName,
   remoteObject,
@@ -25,11 +24,19 @@ export type { CallingPool };
 
 export const drainTimeoutMs = 400;
 
+/** Starts the steps of a call that has neither a session nor a key, as a server of 0.8.0 may. Any other server must then continue it. */
+class KeylessHandlers extends Handlers {
+  override run(served: ServedCall, state: object): RunningCall {
+    return super.run(Object.defineProperty(served, 'isResumable', { value: true }), state);
+  }
+}
+
 export function serviceOf(
   books: Books,
   { host, poolHandle, seal, accepts }: ServiceContext,
   handlers: object,
   options: ServiceOptions<object, unknown>,
+  demandsNoKey = false,
 ): ElementService {
   const servers: CallServer[] = [];
   const ciphers = journalCiphers('pool', () => [new Uint8Array(32)]);
@@ -44,7 +51,7 @@ export function serviceOf(
   const parts = {
     host,
     digest,
-    service: new Handlers('pool', handlers, { ...options, unwind: true }, () => undefined, rpcRules),
+    service: new (demandsNoKey ? KeylessHandlers : Handlers)('pool', handlers, options, () => undefined),
     scheduler: new CallScheduler(host),
     sealing: {
       poolHandle,
@@ -82,7 +89,7 @@ export function poolOf(books: Books, user: UserProcess, name: string): CallingPo
     host: user.host,
     timers: globalThis, // `runUntil` makes them virtual
     timeoutMs: 3_000,
-    rules: rpcRules,
+    waitingHooks: new Set(),
     client: newCallClient(user, name, { silenceTimeoutMs: 600, connectTimeoutMs: 400, onFailover }),
     obstacleOf: () => 'a fault',
     onSaved: () => undefined,

@@ -125,13 +125,14 @@ class StepWorld {
   #start(name: (typeof servers)[number]): void {
     const [world, books] = [this.#world, this.#books];
     const pool = poolOf(books, world.startUser(clientOf(name), { registrars }), 'bank');
-    const bank = { pool, session: undefined, around: undefined };
+    const bank = { pool, session: undefined };
     const methods = [
       'order',
       'chat',
       ...(this.#hasState ? ['view', 'add', 'tip', 'setRate', 'meter', 'skip'] : []),
     ];
     const usesOptions = this.#usesOptions;
+    const demandsNoKey = !this.#hasState && books.draw.chance(0.4);
     const options = {
       methods,
       ...(books.draw.chance(0.3) && { around: (_: Call, next: () => Promise<unknown>) => next() }),
@@ -150,10 +151,17 @@ class StepWorld {
           books,
           bank,
           usesOptions,
+          demandsNoKey,
           host: context.host,
           isNewer: books.draw.chance(0.5),
         };
-        return serviceOf(books, context, this.#hasState ? shopClass(server) : shopObject(server), options);
+        return serviceOf(
+          books,
+          context,
+          this.#hasState ? shopClass(server) : shopObject(server),
+          options,
+          demandsNoKey,
+        );
       },
     });
   }

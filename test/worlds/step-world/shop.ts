@@ -18,6 +18,7 @@ export interface Server {
   /** It has another field, a step in front of some others, and sends the bank another input. */
   readonly isNewer: boolean;
   readonly usesOptions: boolean;
+  readonly demandsNoKey: boolean;
 }
 
 function debit(books: Books, key: string, job: Job, name: string, cents: number): number {
@@ -255,9 +256,10 @@ class StepsOfRun implements Effects {
     const { books } = this.#server;
     const [job, last, items] = [this.#job, this.#last, this.#items];
     this.#reached.add(name);
+    job.mayLackKey ||= this.#server.demandsNoKey;
     return (drawn) => {
       drawn?.onAttempt(Number(this.#call.meta['held']));
-      if (job.isKeyless)
+      if (job.isKeyless && !job.mayLackKey)
         books.violation('steps-need-a-key', job, `'${name}' starts without a session or a key`);
       if (this.#isDiscarded) books.violation('discarded-runs-start-no-step', job, `'${name}' starts`);
       books.count('steps');

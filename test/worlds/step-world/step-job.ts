@@ -76,6 +76,7 @@ export class StepJob {
     }
   }
 
+  /** A call that has begun its steps continues anywhere, so a rejected one has had none. */
   #auditKeylessRejection(): void {
     const { books, job } = this.#customer;
     books.count('rejected without a key');

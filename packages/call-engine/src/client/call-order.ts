@@ -3,7 +3,6 @@ import type { FailoverReason, SessionElement } from '@rserpool/core';
 import type { ExecutionContext } from '@rserpool/core/internal';
 import type { CallFailure } from '../call-failures.ts';
 import type { CallMeta, PageRouting } from '../call-messages.ts';
-import type { KeyOrder } from '../server/key-scheme.ts';
 import type { EncodedValue } from '../values.ts';
 import type { LossCounts } from './server-losses.ts';
 
@@ -18,8 +17,6 @@ export interface CallOrder {
   readonly meta?: CallMeta | undefined;
   /** Calls with the same key, method and input have the same key at their servers. */
   readonly key?: string | undefined;
-  /** As its parent demands it. Default: as its session's token or its first server does. */
-  readonly keyOrder?: KeyOrder | undefined;
   /** On the host's clock. It only informs the server: the application cancels the call. */
   readonly deadlineMs?: number;
   /** The application has set the deadline, so it also holds for a stream. */
@@ -61,8 +58,6 @@ export interface CallPosition {
   readonly checksum?: string | undefined;
   /** The last that a server has said of it. */
   readonly resume?: string | undefined;
-  /** Servers without checkpoints cannot continue it. An inner key that they would not make has the same effect. */
-  readonly hasCheckpoint: boolean;
 }
 
 /** What became of a call. `isRead`: its server says that it has neither changed a state nor used its key. */
@@ -70,7 +65,7 @@ export type CallOutcome =
   | { readonly result: unknown; readonly isRead?: boolean }
   /** The session was saved, and can be continued from this cookie. */
   | { readonly saved: Uint8Array; readonly journal?: readonly Uint8Array[] | undefined }
-  /** `done` is undefined if nobody knows. Of a call that failed, the state of a session has only the checkpoints. */
+  /** `done` is undefined if nobody knows. */
   | { readonly failure: CallFailure; readonly done: boolean | undefined; readonly isRead?: boolean };
 
 /** A call goes to a server. */
@@ -92,7 +87,7 @@ export interface CallObserver {
   onStream?(): void;
   /** The next item of a stream. The application gives credit when it is through with it. */
   onItem?(value: unknown): void;
-  /** The session's state has changed before the call's end: by a checkpoint, or by the defaults of new fields. */
+  /** The session's state has changed before the call's end: by the defaults of new fields, or by a checkpoint of a server of 0.8.0. */
   onCommit?(): void;
   /** The call has steps, and its journal has begun or grown. If this cancels the call, no further step starts. */
   onJournal?(opens?: 'new' | 'held'): void;

@@ -73,9 +73,9 @@ export class CallQueue {
     this.#sentBytes -= call.dropWeight();
   }
 
-  /** The calls from this one on have to be sent again. Default: all. @returns those */
-  unsend(first = this.#calls[0]): PendingCall[] {
-    const calls = first === undefined ? [] : this.#calls.slice(this.#calls.indexOf(first), this.#sent);
+  /** The calls at the server have to be sent again. @returns those */
+  unsend(): PendingCall[] {
+    const calls = this.sent;
     for (const call of calls) this.#detach(call, 'queued');
     return calls;
   }

@@ -3,9 +3,7 @@ import type { FailoverReason } from '@rserpool/core';
 import { runInContext } from '@rserpool/core/internal';
 import { callFailures, failureOf, noAnswerText } from '../call-failures.ts';
 import { noStreamRoom, sealMethod } from '../call-messages.ts';
-import { versionWith } from '../call-versions.ts';
 import type { Answer, Away, Received } from '../call-messages.ts';
-import { wrongHandover } from '../compatibility/item-replay.ts';
 import type { CallObserver, CallOrder, CallOutcome } from './call-order.ts';
 import { CallQueue } from './call-queue.ts';
 import type { ClientParts, Refusal } from './client-parts.ts';
@@ -88,7 +86,7 @@ export class CallSession implements CallOwner {
     return this.#state.number;
   }
 
-  /** The fingerprint of its cookie's key; empty if the server did not tell, undefined before the first cookie and once it is closed. */
+  /** The fingerprint of its cookie's key; undefined before the first cookie and once it is closed. */
   get sealedBy(): string | undefined {
     return this.#sealedBy;
   }
@@ -166,7 +164,7 @@ export class CallSession implements CallOwner {
     this.#isPumping = false;
     if (this.openCalls > 0) return;
     this.#endSearch();
-    const isOneTooMany = this.#releasesWhenIdle && (this.#link?.sessions.size ?? 0) > maxHeldSessions;
+    const isOneTooMany = (this.#link?.sessions.size ?? 0) > maxHeldSessions;
     if (!this.#isSession || this.#phase === 'attached' || isOneTooMany) this.#detach('soon');
   }
 
@@ -242,12 +240,8 @@ export class CallSession implements CallOwner {
 
   onIdleTime(): void {
     if (this.openCalls > 0) return;
-    if (this.#wasIdle && this.#releasesWhenIdle) this.#detach('soon');
+    if (this.#wasIdle) this.#detach('soon');
     this.#wasIdle = true;
-  }
-
-  get #releasesWhenIdle(): boolean {
-    return this.client.options.holdsIdleSessions !== true;
   }
 
   #mayMeanOurSave(call: PendingCall): boolean {
@@ -264,7 +258,7 @@ export class CallSession implements CallOwner {
 
   /** Takes the first unsent call one step further. @returns false if it has to wait */
   #advance(call: PendingCall): boolean {
-    const { links, survey, options } = this.client;
+    const { survey, options } = this.client;
     const link = this.#link;
     const before = this.#calls.lastSent;
     // The keys of later calls depend on the token.
@@ -283,31 +277,17 @@ export class CallSession implements CallOwner {
     if (hasToken) this.#saved(call);
     else if (link === undefined) return this.#findServer(call);
     else if (link.record.mayBeFailing && this.#flee(call, link)) return true;
-    else if (!link.hasRoomFor(this) || this.#waitsForProbation(call, link)) return false;
-    else if (link.version < this.#minVersion(call, link)) {
-      if (this.#calls.awaitsAnswer) return false;
-      this.#leave('rejected', () => true, `version ${link.version}`, 'now');
-    } else if (link.needsSoleLink && this.#isSession) {
-      this.#detach('no');
-      this.#attach(links.soleLinkTo(link.element, { cookie: this.#state.cookie, state: this.#state.number }));
-      this.#home = link;
-    } else if (call.method !== sealMethod && link.welcome?.methods.includes(call.method) === false)
+    else if (!link.hasRoomFor(this) || this.#waitsForProbation(call)) return false;
+    else if (call.method !== sealMethod && link.welcome?.methods.includes(call.method) === false)
       return this.#seekMethod(call, link);
     else return this.#send(call, link);
     return true;
   }
 
-  /** Calls on probation go one at a time, so that those behind the culprit survive it. Older servers do not say that a call is a stream. */
-  #waitsForProbation(call: PendingCall, link: ServerLink): boolean {
+  /** Calls on probation go one at a time, so that those behind the culprit survive it. */
+  #waitsForProbation(call: PendingCall): boolean {
     const isOnProbation = call.isOnProbation || this.#calls.lastSent?.isOnProbation === true;
-    return isOnProbation && link.version >= versionWith.checkpoints && this.#calls.awaitsAnswer;
-  }
-
-  #minVersion(call: PendingCall, { dialect }: ServerLink): number {
-    // Without histories, each new token has new keys anyway.
-    if (call.renewal !== undefined && dialect?.movesHistory === true) return versionWith.journals;
-    if ((this.#state.journal ?? this.#state.from?.since) !== undefined) return versionWith.journals;
-    return Math.max(call.minVersion, this.#keys === undefined ? 1 : versionWith.tokens);
+    return isOnProbation && this.#calls.awaitsAnswer;
   }
 
   /** @returns false if that takes time */
@@ -340,7 +320,7 @@ export class CallSession implements CallOwner {
 
   /** Leaves a home that keeps failing, unless somebody waits for a call there. @returns whether it has moved */
   #flee({ method }: PendingCall, link: ServerLink): boolean {
-    if (this.#search !== undefined || method === sealMethod || !this.#releasesWhenIdle) return false;
+    if (this.#search !== undefined || method === sealMethod) return false;
     const refuge = this.#calls.isInUse ? undefined : this.client.choice.refugeFrom(link, method);
     if (refuge !== undefined) this.#moveTo(refuge);
     return refuge !== undefined;
@@ -357,14 +337,13 @@ export class CallSession implements CallOwner {
   #send(call: PendingCall, link: ServerLink): boolean {
     const keys = this.#keys;
     const isSeal = call.method === sealMethod;
-    const hasHistory = link.dialect?.movesHistory === true;
     const needsKey = keys !== undefined && !isSeal && call.key === undefined;
-    if (needsKey && keys.history !== undefined && hasHistory && this.#calls.movesHistory) return false;
+    if (needsKey && keys.history !== undefined && this.#calls.movesHistory) return false;
     if (this.#phase === 'attached') this.#open(link);
     call.observer.onAttempt?.({ attempt: call.attempts + 1, element: link.element });
     if (this.#calls.next !== call || this.#link !== link) return true; // an observer has ended it
     if (needsKey) call.setKey(keys.next(call.method, this.#calls));
-    if (call.key !== undefined) keys?.onSent(call.key, hasHistory);
+    if (call.key !== undefined) keys?.onSent?.(call.key);
     this.#freshAtMs = undefined;
     try {
       call.send({
@@ -374,7 +353,7 @@ export class CallSession implements CallOwner {
           isSeal ||
           (keys !== undefined && keys.calls <= tokenAlong.calls && this.#state.keepsWhole !== 'always'),
         mayMove: this.fullServers?.has(link.element.elementId) !== true,
-        keyOrder: keys?.order ?? link.dialect?.keyOrder,
+        keyOrder: keys?.order ?? 'sorted',
         nowMs: this.client.options.host.nowMs(),
       });
     } catch (thrown) {
@@ -387,11 +366,11 @@ export class CallSession implements CallOwner {
     return true;
   }
 
-  #take(received: Received<Answer>): void {
-    const call = this.#calls.withId(received.head.id);
-    if (call === undefined || call.phase === 'queued') return;
-    const answer = call.onAnswer(received);
+  #take(answer: Received<Answer>): void {
     const { head, value, cookie } = answer;
+    const call = this.#calls.withId(head.id);
+    if (call === undefined || call.phase === 'queued') return;
+    call.onAnswer(head);
     this.#search = undefined;
     if (head.history !== undefined) {
       this.#history = head.history;
@@ -436,12 +415,7 @@ export class CallSession implements CallOwner {
   #onFailure(call: PendingCall, { value }: Received<Answer>, isRead: boolean): void {
     const failure = failureOf(value);
     if (failure.done === undefined) call.onNotDone();
-    // A server that lists no methods had to be tried.
-    const isOurSave = failure.code === callFailures.unknownMethod && this.#mayMeanOurSave(call);
-    if (!isOurSave && value !== wrongHandover) return call.fail(failure, isRead);
-    this.#calls.unsend(call);
-    if (isOurSave) call.becomeSave();
-    this.pump();
+    call.fail(failure, isRead);
   }
 
   #saved(call: PendingCall): void {
@@ -453,7 +427,7 @@ export class CallSession implements CallOwner {
   }
 
   #onToken(token: SavedSession): void {
-    this.#keys = keysOfToken(token, this.client.options.maxVersion);
+    this.#keys = keysOfToken(token);
     this.#history = this.#keys.history;
   }
 

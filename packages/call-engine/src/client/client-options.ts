@@ -8,13 +8,9 @@ export interface CallClientOptions extends Pick<
   readonly silenceTimeoutMs: number;
   /** For calls that have none of their own. */
   readonly maxDeliveryAttempts?: number | undefined;
-  /** The newest version of the format that it speaks, at least 2. Default: the newest there is. */
-  readonly maxVersion?: number | undefined;
-  /** A session stays at its server until it is closed. Default: an idle one is released. */
-  readonly holdsIdleSessions?: boolean;
   /** Each cookie has the whole state and the name of its history, and so can serve as a token. Default: only changes travel. */
   readonly wantsWholeCookies?: boolean;
-  /** Servers of 0.6 and later reject the calls of a session if they serve an object. Default: all sessions then share that object. */
+  /** Servers reject the calls of a session if they serve an object. Default: all sessions then share that object. */
   readonly needsState?: boolean;
   /** A session, or a call without one, continues at another server. */
   readonly onFailover?: ((event: FailoverCompleted) => void) | undefined;

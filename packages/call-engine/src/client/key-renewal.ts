@@ -107,8 +107,7 @@ export class KeyRenewal {
       const { done = false, value } = sessions.next();
       const session = value?.deref();
       isLast = done;
-      if (session?.sealedBy !== undefined && (session.sealedBy === '' || older.includes(session.sealedBy)))
-        due.push(session);
+      if (session?.sealedBy !== undefined && older.includes(session.sealedBy)) due.push(session);
     }
     const pass = this.#pass;
     let open = 1;

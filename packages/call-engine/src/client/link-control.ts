@@ -11,17 +11,11 @@ import {
 import type { AsapError, AsapMessage, SessionHello } from '@rserpool/wire';
 import type { CallClientOptions } from './client-options.ts';
 
-interface ControlledLink {
-  /** Only a link to a server of version 1 gets its cookies as ASAP messages. */
-  readonly onCookie: ((cookie: Uint8Array) => void) | undefined;
-  readonly abort: (reason: FailoverReason) => void;
-}
-
-/** The ASAP messages on a client's link to one server: the pool's name, business cards, cookies and rejections. */
+/** The ASAP messages on a client's link to one server: the pool's name, business cards and rejections. */
 export class LinkControl {
   readonly #options: CallClientOptions;
   readonly #element: SessionElement;
-  readonly #link: ControlledLink;
+  readonly #abort: (reason: FailoverReason) => void;
   readonly #channel: ControlChannel;
   #hello: SessionHello | undefined;
   #recommended: readonly SelectedElement[] = [];
@@ -30,16 +24,16 @@ export class LinkControl {
     options: CallClientOptions,
     association: Association,
     element: SessionElement,
-    link: ControlledLink,
+    abort: (reason: FailoverReason) => void,
   ) {
     const { host, profile = 'rfc' } = options;
     this.#options = options;
     this.#element = element;
-    this.#link = link;
+    this.#abort = abort;
     const handler = {
       onControlMessage: (message: AsapMessage) => this.#onMessage(message),
-      onUndecodable: () => link.abort('misbehaved'), // it may have been a cookie
-      onFlood: () => link.abort('misbehaved'),
+      onUndecodable: () => abort('misbehaved'),
+      onFlood: () => abort('misbehaved'),
     };
     this.#channel = new ControlChannel(association, handler, { host, profile });
   }
@@ -60,19 +54,13 @@ export class LinkControl {
     if (this.#element.transport.use === 'data-control') this.#channel.send(noticeMessage(this.#hello));
   }
 
-  echoCookie(cookie: Uint8Array): void {
-    this.#channel.send({ type: 'cookie-echo', cookie });
-  }
-
   receive(message: Message): void {
     this.#channel.receive(message);
   }
 
   #onMessage(message: AsapMessage): void {
     const { poolHandle, selector } = this.#options;
-    const { onCookie } = this.#link;
-    if (message.type === 'cookie' && onCookie !== undefined) onCookie(message.cookie);
-    else if (message.type === 'business-card') {
+    if (message.type === 'business-card') {
       if (message.poolHandle === poolHandle && selector.ignoresRecommendations !== true)
         this.#recommended = message.elements;
     } else if (message.type === 'error') this.#onError(message);
@@ -86,8 +74,8 @@ export class LinkControl {
     if (notice?.type === 'welcome' && this.#hello !== undefined && !isWantedElement(this.#hello, notice)) {
       logWrongPool(host, poolHandle, elementId, notice);
       selector.reportFailure(poolHandle, elementId, refusal);
-      this.#link.abort('rejected');
-    } else if (isRejection(message)) this.#link.abort('rejected');
+      this.#abort('rejected');
+    } else if (isRejection(message)) this.#abort('rejected');
     else if (notice === undefined) this.#channel.ignore(message);
   }
 }

@@ -36,7 +36,7 @@ export class MethodSurvey {
     this.#links = links;
   }
 
-  /** Those of all servers that this client has greeted. Undefined until one has listed its own. */
+  /** Those of all servers that this client has greeted. Undefined until one has greeted. */
   get methods(): readonly string[] | undefined {
     return this.#methods;
   }

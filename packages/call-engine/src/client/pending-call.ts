@@ -3,16 +3,9 @@ import { serverName } from '@rserpool/wire';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { renewalOf, sealMethod, streamWindow } from '../call-messages.ts';
-import { versionWith } from '../call-versions.ts';
 import type { Answer, CallHead, CallStatus, Departure, Received } from '../call-messages.ts';
-import { filterOf, handoverOf, wrongHandover } from '../compatibility/item-replay.ts';
-import type { Handover, HandoverFilter } from '../compatibility/item-replay.ts';
-import { hasSameKeyInVersion2 } from '../compatibility/version-2-server.ts';
-import { stepKeyMark } from '../history-name.ts';
 import { ItemChecksum, checksumAlgorithmOf } from '../item-checksum.ts';
 import type { ChecksumAlgorithm } from '../item-checksum.ts';
-import type { KeyOrder } from '../server/key-scheme.ts';
-import { needsNotes } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
 import type { CallObserver, CallOrder, CallOutcome, CallPosition, PageOrder } from './call-order.ts';
 import { clientFailure, maxLosses } from './client-failures.ts';
@@ -22,6 +15,7 @@ import { HeldJournal } from './held-journal.ts';
 import type { Dispatch, LinkedSession, ServerLink } from './server-link.ts';
 import { ServerLosses } from './server-losses.ts';
 import type { LossCounts } from './server-losses.ts';
+import type { KeyOrder } from './token-keys.ts';
 import { UploadSender } from './upload-sender.ts';
 
 /** What a call on its way costs beside its input. */
@@ -80,27 +74,20 @@ export class PendingCall {
 
   /** Servers that got it, without those that have said that they did not do it. */
   #attempts = 0;
-  /** The first of those whose version has no steps; beyond `#attempts` if there was none. */
-  #oldAttempt = Infinity;
-  /** Servers in a row that were lost while it was a suspect. Released programs depend on this count; `maxDeliveryAttempts` replaces it. */
+  /** Servers in a row that were lost while it was a suspect. It counts only without `maxDeliveryAttempts`. */
   #suspectedLosses = 0;
   /** Undefined until a server is lost, or a hook retries the call. */
   #serverLosses: ServerLosses | undefined;
   /** Up to this time, `#serverLosses` knows how long the call was carried. */
   #carriedUntilMs = 0;
-  /** Items, and checkpoints or segments of the journal, from the present server. */
+  /** Items, and segments of the journal or checkpoints, from the present server. */
   #itemsHere = 0;
-  #checkpointsHere = 0;
+  #recordsHere = 0;
   #algorithm: ChecksumAlgorithm = 'bytes';
-  #handoverFilter: HandoverFilter | undefined;
-  /** The attempt that a {@link wrongHandover} has ended. */
-  #correctedAttempt = -1;
 
   // What the next server needs to continue it.
   #items: ItemChecksum | undefined;
   #resume: string | undefined;
-  /** It has a checkpoint, or an inner call whose key version 2 would not make. */
-  #needsVersion3 = false;
 
   /** Items that the application has taken, and the last such number that the server was told. */
   #taken = 0;
@@ -141,11 +128,9 @@ export class PendingCall {
     // An overlapping try that is still queued will be sent too. Only one may be the first attempt, or a `once` method would run twice.
     this.#attempts = repeats.#attempts + Number(repeats.#phase === 'queued');
     if (order.countsEarlierTry === true) this.#attempts++;
-    this.#oldAttempt = repeats.#oldAttempt;
     this.#serverLosses = repeats.#serverLosses ??= new ServerLosses();
     this.#items = repeats.#items;
     this.#resume = repeats.#resume;
-    this.#needsVersion3 = repeats.#needsVersion3;
     this.#taken = repeats.#taken;
     this.journal = repeats.journal;
   }
@@ -182,7 +167,6 @@ export class PendingCall {
       items: this.#items?.count ?? 0,
       checksum: this.#items?.text,
       resume: this.#resume,
-      hasCheckpoint: this.#needsVersion3,
     };
   }
 
@@ -221,9 +205,9 @@ export class PendingCall {
     return this.#weightBytes;
   }
 
-  /** It has got on at the present server, so it is not what kills servers. One checkpoint may be at its very start. */
+  /** It has got on at the present server, so it is not what kills servers. One segment may be at its very start. */
   get hasProgressed(): boolean {
-    return this.#itemsHere > 0 || this.#checkpointsHere > 1;
+    return this.#itemsHere > 0 || this.#recordsHere > 1;
   }
 
   /** An answer is on its way that may move its session's history. */
@@ -232,7 +216,7 @@ export class PendingCall {
     return this.#phase === 'sent' || (this.#phase === 'streaming' && isLeaving);
   }
 
-  /** What the last item said, or a checkpoint after it. */
+  /** Whether the stream waits for its reader, and has changes to commit. */
   get paced(): Answer['paced'] {
     return this.#paced;
   }
@@ -240,17 +224,6 @@ export class PendingCall {
   /** What the present server has last said that the call is waiting for. */
   get status(): CallStatus {
     return this.#status;
-  }
-
-  /** Servers of an older version would get it wrong. */
-  get minVersion(): number {
-    const { input, upload } = this.order;
-    if (this.journal !== undefined || this.#key?.startsWith(stepKeyMark) === true)
-      return versionWith.journals;
-    const wouldGetOtherKey = this.#keyOrder === 'sorted' && !hasSameKeyInVersion2(this.#key, input);
-    if (this.#needsVersion3 || wouldGetOtherKey) return versionWith.checkpoints;
-    const isPlain = (this.#key ?? upload) === undefined && this.method !== sealMethod && !needsNotes(input);
-    return isPlain ? 1 : versionWith.tokens;
   }
 
   /** The application has asked for an item that has not come. */
@@ -267,8 +240,7 @@ export class PendingCall {
     if (this.order.isDeadlineExplicit !== true && this.#deadlineMs < Infinity) {
       this.#deadlineMs = Infinity;
       // The call has left with its deadline, and may be waiting in the server's queue.
-      if (this.#phase === 'sent' && (this.#link?.version ?? 0) >= versionWith.journals)
-        this.#link?.send({ type: 'take', id: this.id, taken: this.#takenTold });
+      if (this.#phase === 'sent') this.#link?.send({ type: 'take', id: this.id, taken: this.#takenTold });
     }
     this.session.exempt(this);
   }
@@ -277,10 +249,9 @@ export class PendingCall {
   giveCredit(taken: number): void {
     this.#taken = taken;
     const isAwaited = this.#paced !== undefined || this.#takenTold < this.#takenAwaited;
-    const credit = Math.min(taken, this.#handoverFilter?.maxCredit ?? Infinity);
-    if (credit - this.#takenTold < (isAwaited || credit < taken ? 1 : streamWindow / 2)) return;
-    this.#takenTold = credit;
-    this.#link?.send({ type: 'take', id: this.id, taken: credit });
+    if (taken - this.#takenTold < (isAwaited ? 1 : streamWindow / 2)) return;
+    this.#takenTold = taken;
+    this.#link?.send({ type: 'take', id: this.id, taken });
   }
 
   /**
@@ -293,7 +264,6 @@ export class PendingCall {
     if (this.#isCancelled && (asked !== undefined || !this.#endsAtDeparture)) return;
     const received = this.#items?.count ?? 0;
     this.#isCancelled = true;
-    this.#handoverFilter = undefined;
     this.mustNotFinish = this.journal !== undefined && asked === undefined;
     this.#departure = asked === undefined ? undefined : { items: Math.min(asked, received) };
     if (this.mustNotFinish) this.session.shelve(this);
@@ -350,8 +320,8 @@ export class PendingCall {
   send({ link, session, wantsWhole, mayMove, keyOrder, nowMs }: Dispatch): void {
     const { input, meta, isDeadlineExplicit, upload, page } = this.order;
     const hasDeadline = this.#deadlineMs < Number.MAX_SAFE_INTEGER;
-    // A call that an older server may have begun keeps the key that it had there.
-    this.#keyOrder ??= this.#key === undefined || this.order.keyOrder === 'kept' ? 'kept' : keyOrder;
+    // A call that a server may have begun keeps the key that it had there.
+    this.#keyOrder ??= this.#key === undefined ? 'kept' : keyOrder;
     const head: CallHead = {
       type: 'call',
       id: this.id,
@@ -372,25 +342,20 @@ export class PendingCall {
       whole: wantsWhole || undefined,
       upload,
       journal: this.journal && true,
-      ranOld: this.#oldAttempt <= this.#attempts || undefined,
       departure: this.#departure,
       page: page?.routing,
       interrupted: page?.isInterrupted,
       ownerKey: page?.ownerKey,
       mayMove: (mayMove && this.#attempts > 0) || undefined,
     };
-    const handover = handoverOf(link.version, head);
-    link.sendCall(handover?.head ?? head, input, this, nowMs);
-    this.#algorithm = checksumAlgorithmOf(link.version, head);
-    if (handover !== undefined) this.#handOver(head, handover);
-    else this.#items &&= new ItemChecksum(this.#algorithm, head.received, head.checksum);
+    link.sendCall(head, input, this, nowMs);
+    this.#algorithm = checksumAlgorithmOf(head);
+    this.#items &&= new ItemChecksum(this.#algorithm, head.received, head.checksum);
     this.#phase = 'sent';
     this.#link = link;
     this.#attempts++;
-    if (head.ranOld !== true)
-      this.#oldAttempt = link.version < versionWith.journals ? this.#attempts : Infinity;
-    this.#takenTold = (handover?.head ?? head).taken;
-    this.#itemsHere = this.#checkpointsHere = 0;
+    this.#takenTold = head.taken;
+    this.#itemsHere = this.#recordsHere = 0;
     this.#weightBytes = callBytes + (input?.length ?? 0);
   }
 
@@ -398,18 +363,15 @@ export class PendingCall {
   detach(phase: 'queued' | 'ended'): void {
     this.#countCarriedTime();
     this.#link?.forgetCall(this.id);
-    this.#link = this.#segmentsSent = this.#handoverFilter = undefined;
+    this.#link = this.#segmentsSent = undefined;
     this.#isJournalOpen = false;
     this.#phase = phase;
     if (phase === 'queued') this.#onStatus(noStatus);
   }
 
-  /** Sees each answer first. @returns the answer as a server of this release would have given it */
-  onAnswer(received: Received<Answer>): Received<Answer> {
-    const answer = this.#handoverFilter?.translate(received) ?? received;
-    this.#resume = answer.head.resume ?? this.#resume;
-    if (answer.value === wrongHandover) this.#correctedAttempt = this.#attempts;
-    return answer;
+  /** Sees each answer first. */
+  onAnswer({ resume }: Answer): void {
+    this.#resume = resume ?? this.#resume;
   }
 
   onJournal({ head: { opens, awaits, awaitsAll, idleAt, delayed }, encoded }: Received<Answer>): void {
@@ -422,7 +384,7 @@ export class PendingCall {
     if (opens === 'held') this.#segmentsSent = 0;
     if (encoded !== undefined) {
       if (!journal.add(encoded)) this.#link?.abort('misbehaved');
-      else if (++this.#checkpointsHere > 1) this.#suspectedLosses = 0;
+      else if (++this.#recordsHere > 1) this.#suspectedLosses = 0;
       this.#serverLosses?.onJournalEntry();
     }
     if ((encoded ?? opens) !== undefined) this.observer.onJournal?.(opens);
@@ -443,7 +405,6 @@ export class PendingCall {
       if (head.commit === 'checkpoint') this.#onCheckpoint();
       if (head.commit !== undefined) this.#link?.send({ type: 'ack', id: this.id });
       if (head.commit !== undefined) this.observer.onCommit?.();
-      this.#needsVersion3 ||= head.sorted === true;
       this.#isCancelSeen ||= head.cancelled === true;
       if (head.cancelled === true) this.session.pump();
       return;
@@ -496,7 +457,7 @@ export class PendingCall {
     return this.order.maxDeliveryAttempts ?? this.session.client.options.maxDeliveryAttempts;
   }
 
-  /** Only a stream, or a call with checkpoints, is meant to last. The time for which a server was silent does not count. */
+  /** Only a stream, or a call with steps, is meant to last. The time for which a server was silent does not count. */
   #countCarriedTime(): void {
     if (this.#serverLosses === undefined || this.#link === undefined) return;
     if (this.#phase !== 'streaming' && !this.hasProgressed) return;
@@ -507,18 +468,6 @@ export class PendingCall {
 
   get #endsAtDeparture(): boolean {
     return this.#departure !== undefined && this.journal !== undefined;
-  }
-
-  /** Switches to the checksum of an older server once that has reached the reader's position. */
-  #handOver(head: CallHead, handover: Handover): void {
-    this.#handoverFilter = filterOf(handover, head, this.#correctedAttempt !== this.#attempts, {
-      onCaughtUp: (items) => {
-        this.#items = items;
-        this.#handoverFilter = undefined;
-        this.giveCredit(this.#taken);
-      },
-      cancelRun: () => this.#link?.send({ type: 'cancel', id: this.id }),
-    });
   }
 
   #onStatus(status: CallStatus): void {
@@ -543,7 +492,7 @@ export class PendingCall {
   }
 
   #continueFor({ position, losses, journal, hasLeft }: PageOrder): void {
-    const { attempts, items, checksum, resume, hasCheckpoint } = position;
+    const { attempts, items, checksum, resume } = position;
     this.journal = journal && new HeldJournal(journal);
     this.#serverLosses = losses && new ServerLosses(losses);
     this.#segmentsAtPage = journal?.length ?? 0;
@@ -553,12 +502,11 @@ export class PendingCall {
     this.#items = items > 0 ? new ItemChecksum('bytes', items, checksum) : undefined;
     this.#taken = items;
     this.#resume = resume;
-    this.#needsVersion3 = hasCheckpoint;
   }
 
+  /** A server of 0.8.0 has committed what the call has changed so far. */
   #onCheckpoint(): void {
-    this.#needsVersion3 = true;
-    this.#checkpointsHere++;
+    this.#recordsHere++;
     this.#paced &&= 'unchanged';
     if (this.hasProgressed) this.#suspectedLosses = 0;
   }

@@ -24,7 +24,7 @@ export class ServerChoice {
   readonly #options: CallClientOptions;
   readonly #links: ServerLinks;
   readonly #shares = new FairShare<ServerLink>();
-  /** The last word of any server. It stands for those that have not greeted, or whose release does not say. */
+  /** The last word of any server. It stands for those that have not greeted. */
   #isInvited: boolean | undefined;
 
   constructor(options: CallClientOptions, links: ServerLinks) {
@@ -33,12 +33,12 @@ export class ServerChoice {
   }
 
   onReady({ welcome }: ServerLink): void {
-    this.#isInvited = welcome?.compare ?? this.#isInvited;
+    this.#isInvited = welcome?.compare === true;
   }
 
   /** @param giver has handed the session over. A server that fails looks idle to the others, so the session may have to stay. */
   choose(proposed: ServerLink, method: string, exclude: ReadonlySet<number>, giver?: ServerLink): ServerLink {
-    const isInvited = proposed.welcome?.compare ?? this.#isInvited;
+    const isInvited = proposed.welcome === undefined ? this.#isInvited : proposed.welcome.compare;
     const nowMs = this.#options.host.nowMs();
     // Only a further connection can tell whether this call has to wait.
     if (isInvited === undefined && !proposed.isReady && proposed.ageMs >= greetingMs)
@@ -56,7 +56,7 @@ export class ServerChoice {
 
   /** Where a session should go because its home keeps failing. */
   refugeFrom(home: ServerLink, method: string): ServerLink | undefined {
-    if (home.welcome === undefined || (home.welcome.compare ?? this.#isInvited) !== true) return undefined;
+    if (home.welcome?.compare !== true) return undefined;
     const { host, selector, poolHandle } = this.#options;
     // A client whose sessions all have a home would not learn of new servers otherwise.
     selector.select(poolHandle, () => undefined, { exclude: nobody });
@@ -127,7 +127,7 @@ export class ServerChoice {
       const other = this.#links.usable.get(element.elementId);
       if (other === undefined) connecting ??= this.#links.linkTo(element);
       if (other?.welcome === undefined || other === link || other.isOverdue) continue;
-      if (other.welcome.compare === false) continue;
+      if (other.welcome.compare !== true) continue;
       if (method !== sealMethod && !other.welcome.methods.includes(method)) continue;
       peers.push(other);
       if (!other.record.failsMoreThan(undefined, nowMs)) workingPeers++;

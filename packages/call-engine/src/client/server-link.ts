@@ -13,20 +13,17 @@ import type {
 import { BusyMap, bulkBytes, failureOfConnection, failureToConnect } from '@rserpool/core/internal';
 import type { BusyValues, ElementFailure } from '@rserpool/core/internal';
 import { BulkReader, sendBulk, travelsAsBulk } from '../bulk-messages.ts';
-import { failureOf } from '../call-failures.ts';
-import { callMessage, probeId, readReply, sealMethod } from '../call-messages.ts';
-import { callVersion } from '../call-versions.ts';
+import { failureOf, upgradeAdvice } from '../call-failures.ts';
+import { callMessage, callVersion, probeId, readReply, sealMethod } from '../call-messages.ts';
 import type { Answer, Away, CallHead, CallReply, CallRequest, Received, Welcome } from '../call-messages.ts';
+import { shortMessage } from '../short-heads.ts';
 import type { EncodedValue } from '../values.ts';
 import type { CallOrder } from './call-order.ts';
 import type { CallClientOptions } from './client-options.ts';
-import { dialectOf } from './dialect.ts';
-import type { ServerDialect } from './dialect.ts';
 import { LinkControl } from './link-control.ts';
 import type { WaitEnd } from './method-latency.ts';
 import { ServerRecord, countsAgainstServer } from './server-record.ts';
-import { version1Server } from '../compatibility/version-1-server.ts';
-import type { KeyOrder } from '../server/key-scheme.ts';
+import type { KeyOrder } from './token-keys.ts';
 
 const longestWorkingMs = 60_000;
 /** A server that has not greeted after this time is overdue. */
@@ -44,8 +41,8 @@ export interface Dispatch {
   readonly wantsWhole: boolean;
   /** The server may send the call away if it is at `maxStreams`, provided that the call is failing over. */
   readonly mayMove: boolean;
-  /** What its session's token or that server asks for. */
-  readonly keyOrder: KeyOrder | undefined;
+  /** What its session's token asks for. */
+  readonly keyOrder: KeyOrder;
   readonly nowMs: number;
 }
 
@@ -73,7 +70,7 @@ export interface LinkedCall {
   readonly session: LinkedSession;
   readonly order: CallOrder;
   readonly isCancelled: boolean;
-  /** It has had an item, or several checkpoints, from this server. */
+  /** It has had an item, or several segments of a journal, from this server. */
   readonly hasProgressed: boolean;
   /** The link sets these three. A call is awaited until its first answer or its cancellation. */
   sentAtMs: number;
@@ -93,18 +90,13 @@ export interface LinkOwner {
   isRecommended(elementId: number): boolean;
 }
 
-/** What the connection of one session to a server of version 1 begins with. */
-export interface SoleSession {
-  readonly cookie: Uint8Array | undefined;
-  readonly state: number;
-}
-
 /**
  * A client's connection to one server: its greeting, its flow control and its silence.
  *
  *     connecting → greeting → ready → over       any phase can end in `over`
  *
- * Only a ready link has a dialect and takes requests. An over one has no sessions: each has been told `onLinkLost`.
+ * Only a ready link takes requests. A server that greets with an earlier version of the format never makes it ready. An over link has no
+ * sessions: each has been told `onLinkLost`.
  */
 export class ServerLink implements AssociationHandler {
   readonly element: SessionElement;
@@ -115,12 +107,12 @@ export class ServerLink implements AssociationHandler {
   readonly #options: CallClientOptions;
   readonly #clientName: string;
   readonly #owner: LinkOwner;
-  readonly #sole: SoleSession | undefined;
   readonly #association: Association;
   readonly #control: LinkControl;
   readonly #replies = new BulkReader(readReply);
   #phase: 'connecting' | 'greeting' | 'ready' | 'over' = 'connecting';
-  #dialect: ServerDialect | undefined;
+  #welcome: Welcome | undefined;
+  #isOutdated = false;
   #leftFor: FailoverReason | undefined;
   #wasRefused = false;
   #wasUp = false;
@@ -138,26 +130,16 @@ export class ServerLink implements AssociationHandler {
   #timer: Timer | undefined;
   #idleTimer: Timer | undefined;
 
-  constructor(
-    options: CallClientOptions,
-    clientName: string,
-    owner: LinkOwner,
-    element: SessionElement,
-    sole?: SoleSession,
-  ) {
+  constructor(options: CallClientOptions, clientName: string, owner: LinkOwner, element: SessionElement) {
     const { host, connectTimeoutMs = sessionDefaults.connectTimeoutMs } = options;
     this.#options = options;
     this.#clientName = clientName;
     this.#owner = owner;
     this.element = element;
-    this.#sole = sole;
     this.#madeAtMs = host.nowMs();
     this.#association = options.connectElement(element.transport, this);
     this.#association.setIdleCheck?.(() => this.#isIdle);
-    this.#control = new LinkControl(options, this.#association, element, {
-      onCookie: sole && ((cookie) => this.#onSoleCookie(cookie)),
-      abort: (reason) => this.abort(reason),
-    });
+    this.#control = new LinkControl(options, this.#association, element, (reason) => this.abort(reason));
     this.#timer = host.setTimer(connectTimeoutMs, () => this.abort('lost'));
   }
 
@@ -189,17 +171,14 @@ export class ServerLink implements AssociationHandler {
     return this.#heardAtMs;
   }
 
-  /** Of the format; 0 until the server has answered. */
-  get version(): number {
-    return this.#dialect?.version ?? 0;
-  }
-
-  get dialect(): ServerDialect | undefined {
-    return this.#dialect;
-  }
-
+  /** Undefined until it is ready. */
   get welcome(): Welcome | undefined {
-    return this.#dialect?.welcome;
+    return this.#welcome;
+  }
+
+  /** It has ended because its server speaks only an earlier version of the format. */
+  get isOutdated(): boolean {
+    return this.#isOutdated;
   }
 
   /** Why it takes no further sessions. */
@@ -225,15 +204,9 @@ export class ServerLink implements AssociationHandler {
     return this.#association.denial;
   }
 
-  /** A session needs a connection of its own to this server. */
-  get needsSoleLink(): boolean {
-    return this.version === 1 && this.#sole === undefined;
-  }
-
   /** The next call may find out that the server was killed. Not so if it might be one that must not run twice, which would fail then. */
   get #isIdle(): boolean {
-    const mayRepeat = this.welcome !== undefined && this.welcome.hasOnce !== true;
-    return this.isReady && this.#calls.size === 0 && mayRepeat;
+    return this.isReady && this.#calls.size === 0 && this.#welcome?.hasOnce !== true;
   }
 
   get connection(): Pick<Association, 'peerSilenceMs'> {
@@ -257,12 +230,10 @@ export class ServerLink implements AssociationHandler {
 
   send(request: CallRequest, value?: EncodedValue, cookie?: Uint8Array): void {
     if (request.type === 'cancel') this.#recordCancel(request.id, request.timedOut === true);
-    if (travelsAsBulk(this.version, request, value)) {
-      if (!sendBulk(this.#association, request, value, cookie)) this.#isCongested = true;
-      return;
-    }
-    const message = this.#dialect ? this.#dialect.write(request, value, cookie) : callMessage(request);
-    if (message !== undefined && !this.#association.send(message)) this.#isCongested = true;
+    const hasRoom = travelsAsBulk(request, value)
+      ? sendBulk(this.#association, request, value, cookie)
+      : this.#association.send(shortMessage(request, value, cookie) ?? callMessage(request, value, cookie));
+    if (!hasRoom) this.#isCongested = true;
   }
 
   attach(number: number, session: LinkedSession): void {
@@ -316,31 +287,25 @@ export class ServerLink implements AssociationHandler {
 
   onUp(): void {
     if (this.#phase === 'over') return;
-    const { host, silenceTimeoutMs, wantsWholeCookies, needsState, maxVersion = callVersion } = this.#options;
+    const { host, silenceTimeoutMs, wantsWholeCookies, needsState } = this.#options;
     const workingMs = Math.floor(Math.min(longestWorkingMs, silenceTimeoutMs / 3));
-    const joins = wantsWholeCookies !== true;
-    const hello = {
-      type: 'hello',
-      session: this.#clientName,
-      workingMs,
-      joins,
-      ...(needsState && { needsState }),
-    } as const;
     this.#phase = 'greeting';
     this.#wasUp = true;
     this.#heardAtMs = host.nowMs();
     this.#timer?.cancel();
     this.#watch(silenceTimeoutMs);
     this.#control.namePool(this.#owner.isRecommended(this.element.elementId));
-    if (this.#sole === undefined) {
-      this.send({ ...hello, hasState: false, state: 0, version: maxVersion });
-      this.send({ type: 'call', id: probeId, method: sealMethod, attempt: 1, received: 0, taken: 0 });
-      return;
-    }
-    const { cookie, state } = this.#sole;
-    if (cookie !== undefined) this.#control.echoCookie(cookie);
-    this.send({ ...hello, hasState: true, state });
-    this.#greeted(undefined);
+    this.send({
+      type: 'hello',
+      session: this.#clientName,
+      workingMs,
+      joins: wantsWholeCookies !== true,
+      ...(needsState && { needsState }),
+      hasState: false,
+      state: 0,
+      version: callVersion,
+    });
+    this.send({ type: 'call', id: probeId, method: sealMethod, attempt: 1, received: 0, taken: 0 });
   }
 
   onConnectRefused(): void {
@@ -354,15 +319,13 @@ export class ServerLink implements AssociationHandler {
     const isControl = message.payloadProtocolId === PayloadProtocol.asap;
     const reply = isControl ? undefined : this.#replies.read(message);
     if (reply === 'incomplete') return;
-    // A stalled server says for ever that it is working. Its streams go on only on another connection.
-    if (reply?.head.type === 'working' && this.#association.isPeerStalled === true) return;
     this.#heardAtMs = host.nowMs();
     if (isControl) this.#control.receive(message);
     else if (reply === undefined) {
       host.log('warn', 'the server does not answer calls', { bytes: message.data.length });
       this.abort('requested');
-    } else if (this.#dialect !== undefined) this.#route(this.#dialect.read(reply));
-    else this.#greeted(reply.head.type === 'welcome' ? reply.head : undefined);
+    } else if (this.isReady || reply.head.type === 'welcome') this.#route(reply);
+    else this.#leaveOutdated(1); // it has answered the probe
   }
 
   onWritable(): void {
@@ -386,12 +349,20 @@ export class ServerLink implements AssociationHandler {
     this.#owner.onDown(this);
   }
 
-  #greeted(welcome: Welcome | undefined): void {
+  #greeted(welcome: Welcome): void {
+    if (welcome.version < callVersion) return this.#leaveOutdated(welcome.version);
     this.#phase = 'ready';
-    this.#dialect = welcome ? dialectOf(welcome) : version1Server;
-    this.record.onWelcome(welcome?.methods ?? []);
+    this.#welcome = welcome;
+    this.record.onWelcome(welcome.methods);
     this.#owner.onReady(this);
     if (!this.#isCongested) this.onWritable();
+  }
+
+  #leaveOutdated(version: number): void {
+    const text = `a server speaks version ${version} of the format of calls, so it gets no calls. ${upgradeAdvice}`;
+    this.#options.host.log('warn', 'old server', { text, elementId: this.element.elementId });
+    this.#isOutdated = true;
+    this.abort('rejected');
   }
 
   #route(reply: Received<CallReply>): void {
@@ -441,10 +412,6 @@ export class ServerLink implements AssociationHandler {
     return tookMs;
   }
 
-  #onSoleCookie(cookie: Uint8Array): void {
-    for (const session of [...this.#sessions.values()]) session.onCookie(cookie);
-  }
-
   /** The timer outlives single calls: to start one for each would cost more. */
   #watch(delayMs: number): void {
     const { host, silenceTimeoutMs } = this.#options;
@@ -456,16 +423,8 @@ export class ServerLink implements AssociationHandler {
       let losses = 0;
       for (const call of this.#calls.values()) losses = Math.max(losses, call.losses);
       const leftMs = this.#heardAtMs + silenceTimeoutMs * (1 + losses) - host.nowMs();
-      if (leftMs > 0) {
-        this.#watch(leftMs);
-        return;
-      }
-      if (this.#association.isPeerStalled === true) {
-        const text =
-          'The server runs an old release that stops reading when more than 1 MiB is in flight over TCP or TLS. Upgrade the server.';
-        host.log('warn', 'server stalled', { elementId: this.element.elementId, text });
-      }
-      this.abort('silent');
+      if (leftMs > 0) this.#watch(leftMs);
+      else this.abort('silent');
     });
   }
 

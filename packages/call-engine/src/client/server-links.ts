@@ -1,8 +1,8 @@
-import type { FailoverReason, Ranking, SelectedElement, SessionElement, Timer } from '@rserpool/core';
+import type { FailoverReason, Ranking, SelectedElement, Timer } from '@rserpool/core';
 import type { CallClientOptions } from './client-options.ts';
 import { KeyAgreement } from './key-agreement.ts';
 import { ServerLink } from './server-link.ts';
-import type { LinkOwner, SoleSession } from './server-link.ts';
+import type { LinkOwner } from './server-link.ts';
 
 /** How long a server is avoided that has closed or refused its connection: until the pool user's cache no longer lists it. */
 const avoidLeftServerMs = 2_000;
@@ -13,7 +13,7 @@ const nobody: ReadonlySet<number> = new Set();
 /** Reasons to leave a server that mean that it has failed, perhaps through a call. */
 export const suspicious: ReadonlySet<FailoverReason> = new Set(['lost', 'aborted', 'silent']);
 
-/** Hears of the links that sessions share. */
+/** Hears of a client's links. */
 export interface LinksObserver {
   onReady(link: ServerLink): void;
   onLeft(): void;
@@ -33,7 +33,7 @@ export class ServerLinks {
   /** All that are not down. */
   readonly #all = new Set<ServerLink>();
   readonly #usable = new Map<number, ServerLink>();
-  /** Shared ones that take no further sessions. No link is both here and in `#usable`. */
+  /** Those that take no further sessions. No link is both here and in `#usable`. */
   readonly #leaving = new Set<ServerLink>();
   /** By the identifier of the server. */
   readonly #reconnections = new Map<number, Timer>();
@@ -44,7 +44,7 @@ export class ServerLinks {
   #lastReadyAtMs = -Infinity;
   #onClosed: (() => void) | undefined;
 
-  readonly #ofShared: LinkOwner = {
+  readonly #owner: LinkOwner = {
     onReady: (link) => {
       const { elementId } = link.element;
       if (this.ranking?.avoided.has(elementId) === true) this.ranking.avoid(elementId, 0);
@@ -54,14 +54,6 @@ export class ServerLinks {
     },
     onLeft: (link, reason) => this.#onLeft(link, reason),
     onDetached: ({ leftFor }) => leftFor === undefined || this.closeLeft(),
-    onDown: (link) => this.#onDown(link),
-    isRecommended: (elementId) => this.#isRecommended(elementId),
-  };
-
-  readonly #ofSole: LinkOwner = {
-    onReady: () => undefined,
-    onLeft: (link, reason) => this.#noteFailure(link, reason),
-    onDetached: (link) => link.close(),
     onDown: (link) => this.#onDown(link),
     isRecommended: (elementId) => this.#isRecommended(elementId),
   };
@@ -101,14 +93,12 @@ export class ServerLinks {
   /** Connects unless there is a link. @returns undefined for a server whose transport has no sessions */
   linkTo({ elementId, userTransport: transport }: SelectedElement): ServerLink | undefined {
     if (transport.protocol !== 'sctp' && transport.protocol !== 'tcp') return undefined;
-    const link = this.#usable.get(elementId) ?? this.#connect(this.#ofShared, { elementId, transport });
+    const link =
+      this.#usable.get(elementId) ??
+      new ServerLink(this.#options, this.#clientName, this.#owner, { elementId, transport });
+    this.#all.add(link);
     this.#usable.set(elementId, link);
     return link;
-  }
-
-  /** It closes when its session goes. */
-  soleLinkTo(element: SessionElement, sole: SoleSession): ServerLink {
-    return this.#connect(this.#ofSole, element, sole);
   }
 
   /** Servers not to select. */
@@ -134,12 +124,6 @@ export class ServerLinks {
     if (this.#all.size === 0) onClosed();
   }
 
-  #connect(owner: LinkOwner, element: SessionElement, sole?: SoleSession): ServerLink {
-    const link = new ServerLink(this.#options, this.#clientName, owner, element, sole);
-    this.#all.add(link);
-    return link;
-  }
-
   /** A link is ready again after each further welcome of its server. */
   #noteConnection(link: ServerLink): void {
     if (link.leftFor !== undefined || this.#notedConnections.has(link)) return;
@@ -155,7 +139,7 @@ export class ServerLinks {
     if (this.isClosed) return;
     const { elementId } = link.element;
     if (!this.#noteFailure(link, reason)) this.ranking?.avoid(elementId, avoidLeftServerMs);
-    if (link.version > 0) this.#lastReadyAtMs = this.#options.host.nowMs();
+    if (link.welcome !== undefined) this.#lastReadyAtMs = this.#options.host.nowMs();
     this.#options.host.log('info', 'failover', { elementId, reason, calls: link.openCalls });
     this.#usable.delete(elementId);
     this.#leaving.add(link);
@@ -165,7 +149,7 @@ export class ServerLinks {
 
   /** @returns whether the server has failed */
   #noteFailure(link: ServerLink, reason: FailoverReason): boolean {
-    if (this.isClosed || !suspicious.has(reason) || link.denial !== undefined) return false;
+    if (!suspicious.has(reason) || link.denial !== undefined) return false;
     const { elementId } = link.element;
     this.#options.selector.reportFailure(this.#options.poolHandle, elementId, link.failureFor(reason));
     this.#reconnections.get(elementId)?.cancel();

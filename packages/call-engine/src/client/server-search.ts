@@ -1,6 +1,6 @@
 import { backOffMs, withJitterMs } from '@rserpool/core';
 import type { FailoverReason, SelectedElement, Timer } from '@rserpool/core';
-import { callFailures } from '../call-failures.ts';
+import { callFailures, upgradeAdvice } from '../call-failures.ts';
 import type { CallOrder } from './call-order.ts';
 import type { ClientParts, Refusal, Searcher } from './client-parts.ts';
 import { greetingMs } from './server-choice.ts';
@@ -10,6 +10,11 @@ import { suspicious } from './server-links.ts';
 /** Pause when no server is left to try. It doubles, and is shortened at random by up to half. Callers wait for seconds, not for minutes. */
 const retryDelayMs = { min: 100, max: 1_000 };
 
+const oldServer: Refusal = {
+  code: callFailures.oldServer,
+  text: `the servers are too old for this client. ${upgradeAdvice}`,
+};
+
 const { stateRefused } = callFailures;
 const refusals = new Map<string, Refusal>([
   [
@@ -17,27 +22,6 @@ const refusals = new Map<string, Refusal>([
     {
       code: callFailures.overloaded,
       text: 'all servers that were tried are overloaded, or could not answer before the timeout. Retry with backoff, or add servers.',
-    },
-  ],
-  [
-    'version 1',
-    {
-      code: callFailures.oldServer,
-      text: 'the servers run rserpool 0.1, which supports only JSON values, and no session tokens, uploads or explicit idempotency keys. Upgrade the servers.',
-    },
-  ],
-  [
-    'version 2',
-    {
-      code: callFailures.oldServer,
-      text: 'the servers run rserpool 0.2, which has no steps or checkpoints, and would give this call a different idempotency key. Upgrade the servers.',
-    },
-  ],
-  [
-    'version 3',
-    {
-      code: callFailures.oldServer,
-      text: "the servers run rserpool 0.3, which supports neither steps nor the options of 'save'. Upgrade the servers.",
     },
   ],
   [
@@ -171,6 +155,7 @@ export class ServerSearch {
     if (this.#session.openCalls > 0 || link.leftFor === undefined) this.#tried.push(link.element.elementId);
     this.#lastReason = reason;
     if (link.denial !== undefined) this.#refusal ??= { code: 'access-denied', text: link.denial };
+    if (link.isOutdated) this.#refusal ??= oldServer;
     if (hasWorked) this.#left = { link, reason };
   }
 

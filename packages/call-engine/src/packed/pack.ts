@@ -12,8 +12,6 @@ import type { Shape } from './shape-tree.ts';
 export interface PackOptions {
   /** `util.types` of Node, Deno or Bun. The language itself cannot answer these questions. */
   readonly types: Readonly<Record<'isProxy' | 'isBoxedPrimitive', (value: object) => boolean>>;
-  /** Whether the codec ignores or rejects a property that was added to an array. */
-  readonly arrayProperties: 'ignore' | 'reject';
 }
 
 export interface Packed {
@@ -60,7 +58,6 @@ export function pack(value: object, options: PackOptions): Packed | undefined {
 class Packer {
   readonly #view: DataView;
   readonly #types: PackOptions['types'];
-  readonly #arrayProperties: PackOptions['arrayProperties'];
   /** The objects that contain no other object. Any object that occurs twice repeats one of these, and a cycle exceeds the depth. */
   readonly #leaves = new Set<object>();
   readonly #shapes = new ShapeTree();
@@ -72,10 +69,9 @@ class Packer {
   #hasDates = false;
   #gain = gainOf.result;
 
-  constructor(view: DataView, { types, arrayProperties }: PackOptions) {
+  constructor(view: DataView, { types }: PackOptions) {
     this.#view = view;
     this.#types = types;
-    this.#arrayProperties = arrayProperties;
   }
 
   pack(value: object): Packed | undefined {
@@ -193,7 +189,6 @@ class Packer {
       Object.hasOwn(items, 'slice')
     )
       return false;
-    if (this.#arrayProperties === 'ignore') return true;
     const keys = Object.keys(items);
     return (
       keys.length === items.length && (keys.length === 0 || keys[keys.length - 1] === `${keys.length - 1}`)

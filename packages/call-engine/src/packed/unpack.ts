@@ -14,7 +14,7 @@ export function unpack(data: Uint8Array): unknown {
   return decodeText(unpackToJsonForm(data));
 }
 
-/** The text that the server would have sent to an older client. @throws RangeError if it is malformed */
+/** The text that the server would have sent without packing. @throws RangeError if it is malformed */
 export function unpackToJsonForm(data: Uint8Array): string {
   return jsonFormOf(new Unpacker(data, (timeMs) => new PackedDate(timeMs)).unpack());
 }

@@ -37,8 +37,7 @@ interface OutcomeMeter {
 
 /** Tells a meter the first outcome of one call. */
 export class CallTally {
-  /** Its handler streams. A call that only reads is in the phase `streaming` without that. */
-  yields = false;
+  isStream = false;
   /** The first outcome, once there is one. */
   outcome: CallEnding | undefined;
   readonly #call: TalliedCall;
@@ -56,11 +55,11 @@ export class CallTally {
     return this.outcome !== undefined && this.outcome !== 'ok' && this.outcome !== 'timeout';
   }
 
-  /** Browsers and older clients do not say why they leave, and their timers can fire a little early. */
+  /** Browsers do not say why they leave, and their timers can fire a little early. */
   count(ending: CallEnding, nowMs = this.#call.host.nowMs()): void {
     if (this.outcome !== undefined) return;
     const { head, deadlineMs } = this.#call;
-    const isStream = this.yields || head.upload !== undefined;
+    const isStream = this.isStream || head.upload !== undefined;
     const waitedMs = nowMs - this.#sentAtMs;
     const hasLeft = ending === 'cancelled' || (ending === 'moved' && deadlineMs < Infinity);
     const isLate = hasLeft ? waitedMs >= 0.9 * (head.left ?? Infinity) : nowMs > deadlineMs;

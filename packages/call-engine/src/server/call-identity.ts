@@ -3,14 +3,14 @@ import type { CallHead } from '../call-messages.ts';
 import { isKeyOfToken } from '../history-name.ts';
 import { bytesOf, sortedForm } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
-import type { CallKeying, KeyScheme } from './key-scheme.ts';
+import type { KeyScheme } from './key-scheme.ts';
 import type { Digest } from './server-options.ts';
 import type { SessionHistory } from './session-history.ts';
 
 export interface IdentityParts {
   readonly head: CallHead;
   readonly input: EncodedValue;
-  readonly keying: CallKeying;
+  readonly scheme: KeyScheme;
   readonly clientName: string;
   readonly digest: Digest;
   readonly history: SessionHistory | undefined;
@@ -18,7 +18,6 @@ export interface IdentityParts {
 
 /** The idempotency key of a call, and its place in the history of its session. */
 export class CallIdentity {
-  readonly scheme: KeyScheme;
   readonly #parts: IdentityParts;
   #key: string | undefined;
   /** That of the unfinished call which it continues. */
@@ -26,28 +25,21 @@ export class CallIdentity {
   #owner: string | undefined;
   /** The handler has read the key. */
   #isKeyRead = false;
-  /** Inner calls that are not known to be reads. */
-  #innerEffects = 0;
   /** Of the parts of an upload. */
   #uploadDigest = '';
 
   constructor(parts: IdentityParts) {
     this.#parts = parts;
-    this.scheme = parts.keying.scheme;
   }
 
-  /** Its key was made, for the handler or for an inner call. */
+  /** Its key was made, for the handler or for its steps. */
   get isKeyUsed(): boolean {
     return this.#key !== undefined;
   }
 
   /** It may have done something outside of the state under its key, so a later call of the same kind needs another. */
   get hasOutsideEffect(): boolean {
-    return this.#isKeyRead || this.#innerEffects > 0;
-  }
-
-  get innerEffects(): number {
-    return this.#innerEffects;
+    return this.#isKeyRead;
   }
 
   get input(): EncodedValue {
@@ -80,22 +72,18 @@ export class CallIdentity {
     this.#key = this.#adoptedKey;
   }
 
-  key(isForHandler: boolean): string {
-    this.#isKeyRead ||= isForHandler;
+  readKey(): string {
+    this.#isKeyRead = true;
     return (this.#key ??= this.keyFor(this.#owner));
   }
 
   /** Without the input, a caller could go back to an older state and use the key of a small payment for a large one. */
   keyFor(owner: string | undefined): string {
-    const { head, input, clientName, digest, keying } = this.#parts;
+    const { head, input, clientName, digest, scheme } = this.#parts;
     const { id, repeats = id, method } = head;
-    const names = keying.name === undefined ? [clientName, repeats, method] : [keying.name, method];
+    const names = scheme.name === undefined ? [clientName, repeats, method] : [scheme.name, method];
     const name = JSON.stringify(owner === undefined ? names : [names, owner]);
-    return digest(concatenate(encodeUtf8(name), bytesOf(this.scheme.formOf(input))));
-  }
-
-  countInnerEffects(calls: number): void {
-    this.#innerEffects += calls;
+    return digest(concatenate(encodeUtf8(name), bytesOf(scheme.formOf(input))));
   }
 
   onPart(part: EncodedValue): void {
@@ -105,7 +93,7 @@ export class CallIdentity {
   }
 
   /**
-   * Adds the call to the history. It takes the place of its own last entry, so it does not matter how many checkpoints or tries it had.
+   * Adds the call to the history. It takes the place of its own last entry, so it does not matter how many tries it had.
    * @param event what has become of it
    * @param last the history's name before that entry, and after it
    * @returns the same for this entry

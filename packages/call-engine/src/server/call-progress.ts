@@ -3,8 +3,6 @@ import type { CallFailure } from '../call-failures.ts';
 import type { Fields } from '../state-fields.ts';
 import type { EncodedValue } from '../values.ts';
 import { RerunCheck } from './rerun-check.ts';
-import type { Placing } from './key-scheme.ts';
-import type { CheckpointPlace } from './open-calls.ts';
 import { resumeText } from './resume.ts';
 import type { Resume } from './resume.ts';
 import type { SessionHistory } from './session-history.ts';
@@ -22,10 +20,8 @@ export interface ProgressParts {
   /** Undefined if the run commits no state. */
   readonly state: WorkingState | undefined;
   readonly history: SessionHistory | undefined;
-  /** Nothing but its items is compared with the last run. */
-  readonly isTrusted: boolean;
-  readonly placing: Placing;
-  readonly retried?: CheckpointPlace | undefined;
+  /** It is replayed from a journal, so nothing but its items is compared with the last run. */
+  readonly hasSteps: boolean;
 }
 
 /** How far one run of a stream or a long call has come: whether it agrees with the run before it, and what the run after it has to know. */
@@ -44,21 +40,12 @@ export class CallProgress {
   /** The number of the next item after which `#resume` gets a further prefix. */
   #nextPrefixCount = 1;
 
-  constructor({
-    method,
-    delivered,
-    resume: last,
-    state,
-    history,
-    isTrusted,
-    placing,
-    retried,
-  }: ProgressParts) {
+  constructor({ method, delivered, resume: last, state, history, hasSteps }: ProgressParts) {
     const { checkpoint, effect, entry, beside, prefixes } = last;
-    // If the reader has nothing beyond the checkpoint, this run does anew all that the last one has not committed.
-    const isAnew = isTrusted || delivered.count <= (checkpoint?.items ?? 0);
+    // If the reader has no item beyond what is committed, this run does anew all that the last one has not committed.
+    const isAnew = hasSteps || delivered.count <= (checkpoint?.items ?? 0);
     const resume = isAnew ? { checkpoint, effect, entry, beside, prefixes } : last;
-    this.position = new StreamPosition(delivered, resume, placing, retried);
+    this.position = new StreamPosition(delivered, resume);
     this.#method = method;
     this.#state = state;
     this.#history = history;
@@ -133,7 +120,7 @@ export class CallProgress {
     const failure = this.#failureAt(false, own ?? noFields);
     if (failure !== undefined || kind === 'repeated') return failure ?? false;
     const listed = own === undefined ? this.#resume.own : this.#listed(own, isPaced);
-    const { prologue } = position;
+    const prologue = position.isContinuing && this.#resume.checkpoint === undefined ? [] : undefined;
     this.#hasChanges ||= own === undefined || (listed?.length ?? own.size) > 0;
     if ((listed ?? prologue ?? this.#resume.own) !== undefined)
       this.#resume = { ...this.#resume, own: listed, prologue };
@@ -148,48 +135,18 @@ export class CallProgress {
     this.#resume = { ...this.#resume, prefixes: prefixes.length > 0 ? prefixes : undefined };
   }
 
-  /** @returns why the run must not commit */
-  failureToCommit(isEnd: boolean): CallFailure | undefined {
+  /** @param isCutShort it may end before the reader's last item @returns why the run must not commit */
+  failureToCommit(isCutShort: boolean): CallFailure | undefined {
     const { position } = this;
-    if ((isEnd && !position.hasCaughtUp) || this.#hasGap)
+    if ((!isCutShort && !position.hasCaughtUp) || this.#hasGap)
       return diverged(this.#method, position.delivered.count);
     return this.#check && this.#failureAt(true, this.#state?.changes() ?? noFields);
-  }
-
-  /** @returns why an inner call must not be made: it would repeat an effect of the last run with another input, and so with another key */
-  failureOfInnerCall(): CallFailure | undefined {
-    const isRepeating = this.#resume.effect === true && !this.position.hasCaughtUp;
-    return isRepeating && this.#check?.hasMisread === true
-      ? this.#divergence('make different calls')
-      : undefined;
-  }
-
-  /**
-   * The state is committed.
-   * @param hasChanged since the checkpoint before
-   * @param isStep later inner calls get another place
-   * @returns whether the call has got further
-   */
-  onCheckpoint(hasChanged: boolean, isStep: boolean): boolean {
-    const { position } = this;
-    const { checkpoint: last, effect, entry, beside, others, isIncomplete } = this.#resume;
-    const isFurther = hasChanged || position.count !== (last?.items ?? 0);
-    const checkpoint = { ...position.checkpoint(isStep), count: (last?.count ?? 0) + Number(isFurther) };
-    this.#hasChanges = false;
-    this.#resume = {
-      checkpoint,
-      effect,
-      entry,
-      beside,
-      ...(!position.hasCaughtUp && { others, isIncomplete }),
-    };
-    return isFurther;
   }
 
   /** A run from a checkpoint leaves nothing out, and a live stream changes nothing, so they need no list. */
   #listed(own: Fields, isPaced: boolean): Resume['own'] {
     const { position } = this;
-    if (position.hasCheckpoint || position.isLive) return undefined;
+    if (this.#resume.checkpoint !== undefined || position.isLive) return undefined;
     const before = new Map(this.#resume.own);
     const listed = new Map(Array.from(this.#check?.lacking ?? [], (name) => [name, '']));
     for (const [name, text] of own) {
@@ -209,15 +166,15 @@ export class CallProgress {
     const { hasSkipped, hasCaughtUp } = this.position;
     const wrong = this.#check?.check({ hasSkipped, hasCaughtUp, commits, own });
     if (this.position.hasOtherFirst && own.size > 0) return diverged(this.#method, 1);
-    return wrong === undefined ? undefined : this.#divergence(`commit a different ${wrong}`);
+    return wrong === undefined ? undefined : this.#divergence(wrong);
   }
 
   #divergence(what: string): CallFailure {
-    const message = `${this.#method}: the stream ran again, and could ${what} than an uninterrupted run. Use 'call.step' and 'call.stream', or add 'await call.checkpoint()' right after each 'yield'.`;
+    const message = `${this.#method}: the stream ran again, and could commit a different ${what} than an uninterrupted run. Use 'call.step' and 'call.stream'.`;
     return { code: callFailures.streamDiverged, message, done: 'perhaps' };
   }
 
-  /** Without a history the client keeps nothing for us, and the text stays here. */
+  /** Without a history there is no state, and so nothing to hide. */
   #fingerprint(text: string): string {
     return this.#history?.fingerprint(text) ?? `=${text}`;
   }

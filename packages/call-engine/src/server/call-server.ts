@@ -5,18 +5,16 @@ import type { ServedSessionHandler } from '@rserpool/core/internal';
 import { BulkReader } from '../bulk-messages.ts';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
-import { headHeapBytesOf, readRequest, sealMethod } from '../call-messages.ts';
-import { callVersion } from '../call-versions.ts';
+import { callVersion, headHeapBytesOf, probeId, readRequest, sealMethod } from '../call-messages.ts';
 import type { CallHead, CallRequest, Hello, Open, Received } from '../call-messages.ts';
 import { CallInput } from './call-input.ts';
 import { ClientLink } from './client-link.ts';
-import { dialectOf } from './dialect.ts';
 import { HostedSession } from './hosted-session.ts';
 import { IncomingCall } from './incoming-call.ts';
 import { openState } from './opened-state.ts';
 import type { OpenedState } from './opened-state.ts';
+import { OutdatedClient } from './outdated-client.ts';
 import type { CallServerOptions } from './server-options.ts';
-import { Version1Client, soleSession } from '../compatibility/version-1-client.ts';
 
 /** How long a server that leaves waits for its client to close. The client may first have its idle sessions sealed with a new key. */
 const lingerMs = 2_000;
@@ -30,8 +28,8 @@ export class CallServer implements ServedSessionHandler {
   #link: ClientLink | undefined;
   /** Under `undefined`: the calls that name no session. That one goes only when the server leaves. */
   readonly #sessions = new BusyMap<number | undefined, HostedSession>();
-  /** What the client has echoed before `hello`. */
-  #echoed: Uint8Array | undefined;
+  /** Defined if the client speaks only an earlier version of the format. None of its calls runs here. */
+  #outdated: OutdatedClient | undefined;
   #isLeaving = false;
   readonly #timers: Timer[] = [];
 
@@ -40,8 +38,8 @@ export class CallServer implements ServedSessionHandler {
     this.#options = options;
   }
 
-  onState(cookie: Uint8Array): void {
-    this.#echoed = cookie;
+  onState(): void {
+    // Cookies come with `open`.
   }
 
   onStateRefused(): void {
@@ -58,7 +56,7 @@ export class CallServer implements ServedSessionHandler {
         bytes: message.data.length,
       });
       this.#connection.reject();
-    } else if (this.#link !== undefined) this.#take(this.#link, this.#link.dialect.read(request), message);
+    } else if (this.#link !== undefined) this.#take(this.#link, request, message);
     else if (request.head.type === 'hello') this.#welcome(request.head); // all else was meant for the last server
   }
 
@@ -100,23 +98,25 @@ export class CallServer implements ServedSessionHandler {
     const { methods = [], hidesSave } = service;
     const keys = sealing?.keys.map(({ fingerprint }) => fingerprint) ?? [];
     const hasOnce = service.once.size > 0 || undefined;
+    if (this.#outdated?.version === 1) return; // it knows no `welcome`
     this.#link?.send({
       type: 'welcome',
-      version: this.#link.version,
+      version: this.#outdated?.version ?? callVersion,
       methods,
       keys,
       hostName: this.#options.hostName,
       hidesSave,
       hasOnce,
-      hasOwners: (service.hasOwners === true && this.#link.dialect.keepsJournals) || undefined,
+      hasOwners: service.hasOwners === true || undefined,
       compare,
     });
   }
 
-  #take(link: ClientLink, request: Received<CallRequest> | undefined, message: Message): void {
-    if (request === undefined) return;
+  #take(link: ClientLink, request: Received<CallRequest>, message: Message): void {
     const { head, cookie } = request;
-    if (head.type === 'call')
+    if (head.type === 'call' && head.id === probeId) return;
+    if (this.#outdated !== undefined) this.#outdated.refuse(head);
+    else if (head.type === 'call')
       this.#accept(link, request as Received<CallHead>, headHeapBytesOf(message, head));
     else if (head.type === 'open') this.#open(link, head, cookie);
     else if (head.type === 'release') for (const id of head.sessions) this.#sessions.get(id)?.drop();
@@ -129,25 +129,10 @@ export class CallServer implements ServedSessionHandler {
   }
 
   #welcome(hello: Hello): void {
-    const { service, maxVersion = callVersion } = this.#options;
-    const connection = this.#connection;
-    const version = Math.min(hello.version ?? 1, maxVersion);
-    // In version 1, `hello` also opens the connection's session.
-    const isSession = version <= 1 && hello.hasState && service.newState !== undefined;
-    const dialect =
-      version > 1 ? dialectOf(version, connection) : new Version1Client(connection, isSession, service.once);
-    const link = new ClientLink(connection, this.#options, hello, dialect);
-    this.#link = link;
+    this.#link = new ClientLink(this.#connection, this.#options, hello);
+    if ((hello.version ?? 1) < callVersion) this.#outdated = new OutdatedClient(this.#link, hello);
     this.#introduce();
-    if (!isSession) {
-      this.#host(link, undefined);
-      if (hello.state !== 0) connection.reject();
-      return;
-    }
-    const session = this.#restore(link, { type: 'open', session: soleSession }, this.#echoed);
-    if (typeof session === 'string' || session.kept?.sentNumber !== hello.state) connection.reject();
-    // An idle caller gets the newest key too. It learns the number of a state only from answers.
-    else if (session.kept.number === hello.state) session.save();
+    this.#host(this.#link, undefined);
   }
 
   #open(link: ClientLink, open: Open, cookie: Uint8Array | undefined): void {
@@ -163,9 +148,7 @@ export class CallServer implements ServedSessionHandler {
     const { newState } = service;
     if (newState === undefined) return cookie === undefined ? this.#host(link, open.session) : 'no-state';
     try {
-      const state = runInContext(requestContext?.(), () =>
-        openState(this.#options, newState, open, cookie, link.dialect),
-      );
+      const state = runInContext(requestContext?.(), () => openState(this.#options, newState, open, cookie));
       if (typeof state !== 'string') {
         if (cookie !== undefined) meter?.onResume();
         return this.#host(link, open.session, state);
@@ -191,7 +174,7 @@ export class CallServer implements ServedSessionHandler {
       this.#sessions.delete(id);
       scheduler.removeSession(session);
       // A rejection says that nothing has begun of what may still be on its way.
-      if (this.#sessions.size === 0 && !link.dialect.finish())
+      if (this.#sessions.size === 0)
         this.#timers.push(host.setTimer(lingerMs, () => this.#connection.reject()));
     });
     this.#sessions.set(id, session);
@@ -203,7 +186,7 @@ export class CallServer implements ServedSessionHandler {
     const { head } = request;
     const { id } = head;
     if (link.callOf(id) !== undefined) return;
-    if (this.#isLeaving && head.session === undefined && link.dialect.canMove) {
+    if (this.#isLeaving && head.session === undefined) {
       link.send({ type: 'away', id, reason: 'moved', begun: [] });
       return;
     }
@@ -246,8 +229,8 @@ export class CallServer implements ServedSessionHandler {
         "this pool serves an object, which all sessions would share. Serve the class instead of an instance, or call without 'session()'.";
       return { code: callFailures.noState, message };
     }
-    if (service.kindOf(method) === undefined) {
-      const hint = method === 'save' && kept !== undefined ? saveHint : (service.methodHint ?? '');
+    if (!service.hasMethod(method)) {
+      const hint = method === 'save' && kept !== undefined ? saveHint : " in the server's option 'methods'";
       return {
         code: callFailures.unknownMethod,
         message: `there is no method '${method.slice(0, 200)}'${hint}`,

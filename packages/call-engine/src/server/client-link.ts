@@ -1,13 +1,16 @@
 import type { ServedSession, Timer } from '@rserpool/core';
 import { BusyMap } from '@rserpool/core/internal';
+import { sendBulk, travelsAsBulk } from '../bulk-messages.ts';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
-import { sealMethod } from '../call-messages.ts';
+import { callMessage, sealMethod } from '../call-messages.ts';
 import type { CallHead, CallReply, Departure, Hello, Received } from '../call-messages.ts';
+import { shortMessage } from '../short-heads.ts';
+import { encodeValue } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
 import type { CallScheduler, ScheduledCall } from './call-scheduler.ts';
 import { CallerClock } from './caller-clock.ts';
-import type { ClientDialect } from './dialect.ts';
+import { ItemBuffers } from './item-buffers.ts';
 import type { Journal } from './journal.ts';
 import type { CallMeter, CallServerOptions } from './server-options.ts';
 
@@ -46,8 +49,9 @@ export class ClientLink {
   readonly connection: ServedSession;
   readonly options: CallServerOptions;
   /** Only these members are kept, since a peer can add others of any size. */
-  readonly hello: Pick<Hello, 'session' | 'hasState' | 'workingMs' | 'joins' | 'needsState'>;
-  readonly dialect: ClientDialect;
+  readonly hello: Pick<Hello, 'session' | 'workingMs' | 'joins' | 'needsState'>;
+  /** Gets back the large items that have been sent. */
+  readonly #itemBuffers = new ItemBuffers();
   /** Set by the first call. */
   #clock: CallerClock | undefined;
   /** Those without an answer, by their number. */
@@ -64,22 +68,17 @@ export class ClientLink {
   #isPaused = false;
   #workingTimer: Timer | undefined;
 
-  constructor(connection: ServedSession, options: CallServerOptions, hello: Hello, dialect: ClientDialect) {
+  constructor(connection: ServedSession, options: CallServerOptions, hello: Hello) {
     this.connection = connection;
     this.options = options;
-    const { session, hasState, workingMs, joins, needsState } = hello;
-    this.hello = { session, hasState, workingMs, joins: joins === true, needsState: needsState === true };
-    this.dialect = dialect;
+    const { session, workingMs, joins, needsState } = hello;
+    this.hello = { session, workingMs, joins: joins === true, needsState: needsState === true };
     connection.keepBacklog(); // calls that run cannot be stopped from answering
     connection.setIdleCheck(() => this.#calls.size === 0);
   }
 
   get isCongested(): boolean {
     return this.#isCongested;
-  }
-
-  get version(): number {
-    return this.dialect.version;
   }
 
   callOf(id: number): LinkedCall | undefined {
@@ -92,6 +91,11 @@ export class ClientLink {
     return callerMs === undefined ? nowMs : this.#clock.sentAtMs(callerMs, nowMs);
   }
 
+  /** Encodes an item of a stream, which must be sent at most once, and must not be kept: its memory may be used again. */
+  encodeItem(value: unknown): EncodedValue {
+    return this.#itemBuffers.copyOf(value) ?? encodeValue(value, 'item');
+  }
+
   send(reply: CallReply, value?: EncodedValue, cookie?: Uint8Array): void {
     if (
       reply.type === 'pull' ||
@@ -101,7 +105,10 @@ export class ClientLink {
       this.#readers.add(reply.id);
       this.#steer();
     }
-    if (this.dialect.send(reply, value, cookie)) return;
+    const hasRoom = travelsAsBulk(reply, value)
+      ? sendBulk(this.connection, reply, value, cookie, this.#itemBuffers.release)
+      : this.connection.send(shortMessage(reply, value, cookie) ?? callMessage(reply, value, cookie));
+    if (hasRoom) return;
     this.#isCongested = true;
     this.#countBacklog();
     this.#steer();
@@ -195,7 +202,7 @@ export class ClientLink {
     if (this.#workingTimer !== undefined) return;
     this.#workingTimer = this.options.host.setTimer(Math.max(shortestWorkingMs, this.hello.workingMs), () => {
       this.#workingTimer = undefined;
-      if (this.options.service.waitsForHandlers !== true) this.#abandonOverdue();
+      this.#abandonOverdue();
       for (const id of this.#readers) if (!this.#calls.has(id)) this.#readers.delete(id);
       if (!this.#hasMoved && this.#hasTooManyCalls) this.#shedBlocking();
       this.#hasMoved = false;

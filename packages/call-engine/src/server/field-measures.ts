@@ -1,37 +1,29 @@
 import { borrowUtf8 } from '@rserpool/core/internal';
 import { cookieText, largeFieldLength } from '../state-fields.ts';
 import type { Fields } from '../state-fields.ts';
-import { needsNotes } from '../values.ts';
 
 interface Measure {
   text: string;
-  readonly needsNotes: boolean;
   /** Of a cookie with this field alone. */
   sizeBytes?: number;
 }
 
-/** What depends on all fields of a state. A large field is read once, and not again for each change of another. */
+/** The size of a state. A large field is read once, and not again for each change of another. */
 export class FieldMeasures {
   #large: Map<string, Measure> | undefined;
 
-  needNotes(fields: Fields): boolean {
-    for (const [name, text] of fields)
-      if (this.#measureOf(fields, name, text)?.needsNotes ?? needsNotes(text)) return true;
-    return false;
-  }
-
   /** In a cookie, without the line of its number. Up to `maxBytes` it may be an upper bound, which is found sooner. */
   sizeBytesOf(fields: Fields, maxBytes: number): number {
-    const exactOf = (names: Iterable<string>, isMarked: boolean): number =>
-      borrowUtf8(cookieText({ number: 0 }, fields, names, isMarked)).length - '0\n'.length;
+    const exactOf = (names: Iterable<string>): number =>
+      borrowUtf8(cookieText({ number: 0 }, fields, names)).length - '0\n'.length;
     let mostBytes = 8;
     for (const [name, text] of fields) mostBytes += boundOf(name, text);
     for (const [name, text] of fields) {
       if (mostBytes <= maxBytes) break;
       const measure = this.#measureOf(fields, name, text);
-      if (measure) mostBytes += (measure.sizeBytes ??= exactOf([name], true)) - boundOf(name, text);
+      if (measure) mostBytes += (measure.sizeBytes ??= exactOf([name])) - boundOf(name, text);
     }
-    return mostBytes <= maxBytes ? mostBytes : exactOf(fields.keys(), this.needNotes(fields));
+    return mostBytes <= maxBytes ? mostBytes : exactOf(fields.keys());
   }
 
   /** @returns undefined for a small field */
@@ -43,7 +35,7 @@ export class FieldMeasures {
     if (known?.text === text) known.text = text;
     else {
       for (const [other, measure] of large) if (fields.get(other) !== measure.text) large.delete(other);
-      large.set(name, { text, needsNotes: needsNotes(text) });
+      large.set(name, { text });
     }
     return large.get(name);
   }

@@ -10,7 +10,6 @@ import type { HeldSession, ScheduledCall } from './call-scheduler.ts';
 import type { ClientLink } from './client-link.ts';
 import type { KeptState } from './kept-state.ts';
 import type { OpenedState } from './opened-state.ts';
-import type { CallKind } from './served-call.ts';
 import type { SessionHistory } from './session-history.ts';
 
 export type CallPhase = 'waiting' | 'starting' | 'running' | 'streaming' | 'over';
@@ -18,7 +17,6 @@ export type CallPhase = 'waiting' | 'starting' | 'running' | 'streaming' | 'over
 /** A call as its session sees it. */
 export interface HostedCall extends ScheduledCall {
   readonly head: CallHead;
-  readonly kind: CallKind | undefined;
   readonly phase: CallPhase;
   readonly journal: object | undefined;
   /** Defined once the reader of its stream has left. */
@@ -97,7 +95,7 @@ export class HostedSession implements HeldSession {
   }
 
   get isIdle(): boolean {
-    return this.#calls.size === 0 && this.#link.dialect.canMove;
+    return this.#calls.size === 0;
   }
 
   get hasStreams(): boolean {
@@ -120,8 +118,7 @@ export class HostedSession implements HeldSession {
 
   add(call: HostedCall): void {
     this.#calls.set(call.head.id, call);
-    const waits = this.#current !== undefined && call.kind !== 'snapshot';
-    if (waits || !this.#startsCalls) this.#waiting.push(call);
+    if (this.#current !== undefined || !this.#startsCalls) this.#waiting.push(call);
     else this.#schedule(call);
   }
 
@@ -133,7 +130,7 @@ export class HostedSession implements HeldSession {
 
   onStream(call: HostedCall): void {
     this.#streams++;
-    if (this.#current === call && call.kind !== 'exclusive') this.#current = undefined;
+    if (this.#current === call) this.#current = undefined;
     this.goOn();
   }
 
@@ -143,16 +140,12 @@ export class HostedSession implements HeldSession {
     if (this.#current === call) this.#current = undefined;
     else if (this.#waiting.includes(call)) this.#waiting.splice(this.#waiting.indexOf(call), 1);
     if (call.head.whole === true) this.#owesWhole = true;
-    this.onCommit(call);
+    // Streams are brought up to what the call may have committed, before its answer leaves.
+    if (this.kept !== undefined && this.hasStreams)
+      for (const other of this.#calls.values()) other.onOthers();
     this.answer(type, call.head.id, value, details);
     const moves = this.kept !== undefined && this.#link.options.movesSessions === true;
     if (moves && this.#phase === 'open') this.#phase = 'leaving';
-  }
-
-  /** Brings the streams up to what a call may have committed. Its answer has to follow. */
-  onCommit(call: HostedCall): void {
-    if (this.kept === undefined || !this.hasStreams) return;
-    for (const other of this.#calls.values()) if (other !== call) other.onOthers();
   }
 
   /** Only a call that passes the hooks may make a page's token younger. */
@@ -221,14 +214,14 @@ export class HostedSession implements HeldSession {
       this.#calls.delete(call.head.id);
       call.abandon();
       link.send({ type: 'away', id: call.head.id, reason: 'overloaded', begun: [] });
-    } else if (link.dialect.canMove && this.#begun.length === 0) this.#sendAway('overloaded');
+    } else if (this.#begun.length === 0) this.#sendAway('overloaded');
     else call.fail(overloaded(call.method));
   }
 
   /** Whether a stream can go to another server. A session goes as a whole, and no call may run again that was not failing over anyway. */
   canMove(stream: HostedCall): boolean {
     const moving = this.#id === undefined ? [stream] : this.#begun;
-    return this.#link.dialect.canMove && moving.every(({ head }) => head.mayMove === true);
+    return moving.every(({ head }) => head.mayMove === true);
   }
 
   /** The server is at `maxStreams`. Only if {@link canMove}. */
@@ -282,7 +275,7 @@ export class HostedSession implements HeldSession {
   }
 
   #schedule(call: HostedCall): void {
-    if (this.kept !== undefined && call.kind !== 'snapshot') this.#current = call;
+    if (this.kept !== undefined) this.#current = call;
     this.#link.options.scheduler.add(call);
   }
 
@@ -315,8 +308,8 @@ export class HostedSession implements HeldSession {
     if (this.#state === undefined) return undefined;
     const { kept, cookies, history } = this.#state;
     if (!this.#owesWhole && !this.#owesCookie && kept.sentNumber === kept.number) return undefined;
-    cookies.nameHistory(history?.name);
-    kept.save(cookies, this.#joins && !this.#owesWhole, history?.line);
+    cookies.nameHistory(history.name);
+    kept.save(cookies, this.#joins && !this.#owesWhole, history.line);
     this.#owesWhole = this.#owesCookie = false;
     return cookies.cookie;
   }

@@ -12,13 +12,12 @@ import type { CallInput } from './call-input.ts';
 import { CallWork } from './call-work.ts';
 import { graceMs } from './client-link.ts';
 import type { ClientLink, LinkedCall } from './client-link.ts';
-import { encodeFailure, encodeItem, encodeResult } from './encode-reply.ts';
+import { encodeFailure, encodeResult } from './encode-reply.ts';
 import type { ResultForm } from './encode-reply.ts';
 import type { CallPhase, HostedCall, HostedSession } from './hosted-session.ts';
 import type { Journal } from './journal.ts';
-import type { KeyScheme } from './key-scheme.ts';
 import { prepareSave } from './prepare-save.ts';
-import type { CallKind, CheckpointEnd, RunningCall, ServedCall } from './served-call.ts';
+import type { RunningCall, ServedCall } from './served-call.ts';
 import type { Continuation } from './stream-position.ts';
 
 /** What a waiting call costs beside its input. */
@@ -37,7 +36,6 @@ const waitingCallBytes = 512;
  */
 export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   readonly head: CallHead;
-  readonly kind: CallKind | undefined;
   readonly #link: ClientLink;
   readonly #session: HostedSession;
   readonly #work: CallWork;
@@ -65,7 +63,6 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   constructor(head: CallHead, input: CallInput, link: ClientLink, session: HostedSession) {
     this.#awaitsOwner = link.options.service.hasOwners === true;
     this.head = this.#awaitsOwner ? { ...head, key: head.ownerKey ?? head.key } : head;
-    this.kind = link.options.service.kindOf(head.method);
     this.#link = link;
     this.#session = session;
     this.#work = new CallWork(this, input.encoded, link, session);
@@ -104,7 +101,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   }
 
   get hasSession(): boolean {
-    return this.head.session !== undefined || this.#link.hello.hasState;
+    return this.head.session !== undefined;
   }
 
   get isResumable(): boolean {
@@ -151,11 +148,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
       throw new TypeError(
         `${this.method}: 'call.key' depends on the owner, which is not known yet. Read it in the handler, or in a hook after 'await next()'.`,
       );
-    return this.#work.identity.key(true);
-  }
-
-  get keyScheme(): KeyScheme {
-    return this.#work.identity.scheme;
+    return this.#work.identity.readKey();
   }
 
   get received(): number {
@@ -186,12 +179,9 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     return (this.#input.encoded?.length ?? 0) + waitingCallBytes;
   }
 
-  /** Older clients do not say whether a reader has left. */
+  /** A stream that was cancelled without its reader leaving, as by a timeout, commits nothing. So it can be repeated. */
   get #isUndone(): boolean {
-    const { options, dialect } = this.#link;
-    const isGivenUp =
-      this.#phase === 'streaming' && this.#cancelledAtMs < Infinity && this.#departure === undefined;
-    return isGivenUp && dialect.keepsJournals && options.service.undoesTimedOutStreams === true;
+    return this.#phase === 'streaming' && this.#cancelledAtMs < Infinity && this.#departure === undefined;
   }
 
   get #isOver(): boolean {
@@ -205,7 +195,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   }
 
   defer(nowMs: number): boolean {
-    this.#isParked = this.head.firm !== true && this.#link.dialect.keepsJournals && nowMs >= this.#deadlineMs;
+    this.#isParked = this.head.firm !== true && nowMs >= this.#deadlineMs;
     if (this.#isParked || this.#link.defer(this)) return true;
     if (this.#input.reserveToRun()) return false;
     this.#input.waitToRun(
@@ -260,14 +250,10 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   }
 
   onAck(): void {
-    if (this.#phase === 'starting') {
-      this.#session.onDefaultsHeld();
-      this.#phase = 'running'; // it keeps its room
-      this.#run();
-      return;
-    }
-    this.#work.onAck();
-    this.onCredit(0);
+    if (this.#phase !== 'starting') return;
+    this.#session.onDefaultsHeld();
+    this.#phase = 'running'; // it keeps its room
+    this.#run();
   }
 
   onPart(received: Received<unknown>, done: boolean): void {
@@ -311,13 +297,6 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   // What its handler does.
 
-  innerKey(digest: string): { readonly key: string; readonly place: string } {
-    const { identity, progress } = this.#work;
-    const failure = progress.failureOfInnerCall();
-    if (failure !== undefined) this.abandon(failure); // which cancels the inner call before it is sent
-    return { key: identity.key(false), place: progress.position.placeOf(digest) };
-  }
-
   claim(owner: string | undefined): boolean {
     if (this.#isOver) return false;
     const name = owner === undefined ? owner : this.#link.options.digest(encodeUtf8(owner));
@@ -333,16 +312,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   }
 
   sendStatus(status: CallStatus): void {
-    if (!this.#isOver && this.#link.dialect.keepsJournals)
-      this.#session.answer('progress', this.head.id, undefined, { status }, false);
-  }
-
-  onNewerKey(): void {
-    if (!this.#isOver) this.#work.onNewerKey();
-  }
-
-  countInnerEffects(calls: number): void {
-    this.#work.identity.countInnerEffects(calls);
+    if (!this.#isOver) this.#session.answer('progress', this.head.id, undefined, { status }, false);
   }
 
   continues(continuation: Continuation = 'skipping'): void {
@@ -354,8 +324,8 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     return this.#work.restart(runsAgain);
   }
 
-  beginStream(isPaced: boolean, yields = true): boolean {
-    this.#tally.yields = yields;
+  beginStream(isPaced: boolean): boolean {
+    this.#tally.isStream = true;
     if (this.#phase !== 'running') return !this.#isOver;
     const { scheduler } = this.#link.options;
     if (!scheduler.addStream()) {
@@ -371,14 +341,9 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   item(value: unknown, flushesLater = false): boolean {
     if (!flushesLater) this.journal?.flush();
-    const failure = this.beginStream(false) ? this.#work.item(encodeItem(this.#link, value)) : undefined;
+    const failure = this.beginStream(false) ? this.#work.item(this.#link.encodeItem(value)) : undefined;
     if (failure !== undefined) this.abandon(failure);
     return this.#isOver || this.#work.hasCredit; // one that is over need not wait for anything
-  }
-
-  checkpoint(onEnd: (end: CheckpointEnd) => void): void {
-    if (this.#isOver) onEnd('over');
-    else this.#work.checkpoint(onEnd);
   }
 
   pull(taken: number): void {
@@ -394,18 +359,18 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     let value: EncodedValue;
     let form: ResultForm | undefined;
     try {
-      ({ value, form } = encodeResult(this.#link, this.method, result));
+      ({ value, form } = encodeResult(this.#link.options.service.packer, this.method, result));
     } catch (thrown) {
       this.fail({ ...notData(thrown), done: 'yes' });
       return;
     }
-    this.#work.commit(true, (failure) => (failure ? this.fail(failure) : this.#end('result', value, form)));
+    this.#work.commit((failure) => (failure ? this.fail(failure) : this.#end('result', value, form)));
   }
 
   fail(failure: CallFailure, obeysSignal = false): void {
     this.journal?.flush();
     if (this.#isOver) return;
-    const value = encodeFailure(this.#link, { ...failure, done: this.#work.doneAfter(failure) });
+    const value = encodeFailure({ ...failure, done: this.#work.doneAfter(failure) });
     const cause = obeysSignal ? this.#tally.outcome : undefined;
     const code = cause === 'timeout' ? cause : failure.code;
     if (!this.#isShed && cause !== 'cancelled') this.#link.meterOf(this.method)?.onError(this.method, code);
@@ -457,8 +422,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
       return;
     }
     if (this.method === sealMethod) this.#seal();
-    else if (this.#session.kept === undefined || this.kind !== 'read' || this.beginStream(false, false))
-      this.#handler = this.#link.options.service.run(this, state);
+    else this.#handler = this.#link.options.service.run(this, state);
   }
 
   #end(type: 'result' | 'error', value: EncodedValue, form?: ResultForm): void {

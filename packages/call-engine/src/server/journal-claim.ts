@@ -51,7 +51,7 @@ export function claimNewJournal(claimant: Claimant): Journal | CallFailure {
   const isShort =
     typeof input === 'string' &&
     encodeUtf8(JSON.stringify(input.slice(0, maxKeptInputBytes))).length <= maxKeptInputBytes;
-  const key = identity.key(true);
+  const key = identity.readKey();
   kept?.setOpenCalls({
     unfinished: {
       method: call.method,
@@ -72,7 +72,7 @@ function originOf({ attempt, repeats, page, departure, interrupted }: CallHead):
   const finishesLeftStream = page !== undefined && departure !== undefined;
   if (attempt === 1 || repeats !== undefined || finishesLeftStream) return 'retry';
   if (page === undefined) return 'failover';
-  return (interrupted ?? page !== 'roaming') ? 'reconnect' : 'roaming';
+  return interrupted === true ? 'reconnect' : 'roaming';
 }
 
 /** @param secret undefined without a state: the pool's key then seals the journal, for this call alone */
@@ -83,10 +83,8 @@ function journalOf(
 ): Journal | CallFailure {
   const { ciphers } = link.options;
   const { method, head } = call;
-  if (!link.dialect.keepsJournals || ciphers === undefined) {
-    const message = `${method}: steps need rserpool 0.4 at the client, or a later release. Upgrade the client, and remove compatibility '0.2' from both sides.`;
-    return { code: callFailures.failed, message };
-  }
+  if (ciphers === undefined)
+    return { code: callFailures.failed, message: `${method}: this server has no steps` };
   const holder = head.page === undefined ? link.connection.identity : { page: true }; // any gateway may relay for a page
   const cipher =
     secret === undefined

@@ -8,6 +8,7 @@ import {
   assignFields,
   changedNames,
   cookieText,
+  fieldsOf,
   hasJsonOf,
   hidesMember,
   largeFieldLength,
@@ -18,8 +19,6 @@ import {
   withoutFields,
 } from '../state-fields.ts';
 import type { Fields, StateShape } from '../state-fields.ts';
-import { losslessCodec } from '../value-codec.ts';
-import type { ValueCodec } from '../value-codec.ts';
 import { FieldMeasures } from './field-measures.ts';
 import { blockedBy } from './open-calls.ts';
 import type { OpenCalls } from './open-calls.ts';
@@ -43,7 +42,6 @@ export class KeptState {
   /** What the cookies said of the session's history. */
   readonly historyLine: string | undefined;
   readonly #defaults: () => object;
-  readonly #codec: ValueCodec;
   readonly #maxStateBytes: number;
   #openCalls = noCalls;
   #number = 0;
@@ -72,7 +70,6 @@ export class KeptState {
     defaults: () => object,
     cookies: readonly Uint8Array[] = [],
     outside?: StateShape['outside'],
-    codec = losslessCodec,
     migrate?: (state: object, stored: object) => void,
     maxStateBytes = defaultMaxStateBytes,
   ) {
@@ -80,7 +77,6 @@ export class KeptState {
     const state = defaults();
     const fields = new Map<string, string>();
     this.#defaults = defaults;
-    this.#codec = codec;
     this.shape = shapeOf(state, outside);
     const heads = cookies.map((cookie) => readCookieText(decodeUtf8(cookie), fields));
     const stored = migrate !== undefined && cookies.length > 0 ? {} : undefined;
@@ -120,7 +116,7 @@ export class KeptState {
   /** Counts as a change, so the next answer brings a cookie. */
   setOpenCalls(change: OpenCalls): void {
     const calls = { ...this.#openCalls, ...change };
-    this.#openCalls = (calls.unfinished ?? calls.places ?? calls.owner) === undefined ? noCalls : calls;
+    this.#openCalls = Object.values(calls).every((member) => member === undefined) ? noCalls : calls;
     this.#number++;
   }
 
@@ -166,11 +162,6 @@ export class KeptState {
     const spare = this.#spare;
     this.#spare = undefined;
     if (spare !== undefined) return spare;
-    return this.copy();
-  }
-
-  /** A new object with this state. */
-  copy(): object {
     const state = this.#defaults();
     this.#assign(state);
     return state;
@@ -178,7 +169,7 @@ export class KeptState {
 
   /** @throws TransportError invalid-argument for what cannot travel */
   fieldsOf(state: object): Fields {
-    return this.#codec.fieldsOf(state, this.shape, this.#fields);
+    return fieldsOf(state, this.shape);
   }
 
   /**
@@ -191,7 +182,7 @@ export class KeptState {
     const failure = this.replaceFields(this.fieldsOf(state));
     if (failure !== undefined) return failure;
     this.#spare = state;
-    if (this.#codec.isLazy === true) this.#retireIfVain(state, before);
+    this.#retireIfVain(state, before);
     return undefined;
   }
 
@@ -235,8 +226,9 @@ export class KeptState {
     this.#budget.sentWhole(whole.length);
   }
 
+  /** Large fields are decoded only when a handler uses them. */
   #assign(state: object): void {
-    assignFields(state, this.#fields, this.#codec.isLazy === true ? lazyNames(this.#fields) : undefined);
+    assignFields(state, this.#fields, lazyNames(this.#fields));
   }
 
   /** Anything may hold a reference into a field that was used, so it never becomes lazy again. The next call gets a new object, as after a move. */
@@ -272,7 +264,7 @@ export class KeptState {
     const fields = this.#withCarried(this.#fields);
     const openCalls = this.#openCalls === noCalls ? undefined : JSON.stringify(this.#openCalls);
     const head = { number: this.#number, history, openCalls };
-    return encodeUtf8(cookieText(head, fields, names ?? fields.keys(), this.#measures.needNotes(fields)));
+    return encodeUtf8(cookieText(head, fields, names ?? fields.keys()));
   }
 
   #withCarried(fields: Fields): Fields {

@@ -17,15 +17,11 @@ export interface UnfinishedCall {
   readonly secret: string;
 }
 
-/** Where a call with a chosen key has made its last checkpoint. A retry takes the places of its inner calls from there. */
-export type CheckpointPlace = readonly [key: string, items: number, step: number];
-
+/** A stored state may have further members, such as the `places` of checkpoints. They are carried along. */
 export interface OpenCalls {
   /** The digest of the only owner whose calls the state takes. */
   readonly owner?: string | undefined;
   readonly unfinished?: UnfinishedCall | undefined;
-  /** Newest last. */
-  readonly places?: readonly CheckpointPlace[] | undefined;
 }
 
 export function blockedBy({ method, input }: UnfinishedCall): CallFailure {

@@ -1,7 +1,6 @@
 import type { CookieRefusal } from '@rserpool/core';
 import type { Open } from '../call-messages.ts';
 import { historyNameOf, tokenNameOf } from '../history-name.ts';
-import type { ClientDialect } from './dialect.ts';
 import { KeptState } from './kept-state.ts';
 import type { CallService } from './served-call.ts';
 import type { CallServerOptions } from './server-options.ts';
@@ -12,8 +11,7 @@ import { StateCookies } from './state-cookies.ts';
 export interface OpenedState {
   readonly kept: KeptState;
   readonly cookies: StateCookies;
-  /** Undefined for a client that has none. */
-  readonly history: SessionHistory | undefined;
+  readonly history: SessionHistory;
   /** The constructor has drawn a default that another server would draw differently. */
   readonly hasRandomDefaults: boolean;
   /** Its client keeps the whole cookie that it has brought, so even the first one from here may be a change. */
@@ -32,26 +30,16 @@ export function openState(
   newState: () => object,
   { token, maxAgeMs = Infinity, history: name, joins }: Open,
   cookie: Uint8Array | undefined,
-  dialect: ClientDialect,
 ): OpenedState | CookieRefusal {
   if (sealing === undefined) throw new TypeError("a service with a state needs the option 'sealing'");
   const cookies = new StateCookies(sealing, host);
   const limitMs = token === true ? Math.min(maxAgeMs, sealing.maxTokenAgeMs) : Infinity;
   const opened = cookie === undefined ? [] : cookies.open(cookie, limitMs);
   if (typeof opened === 'string') return opened;
-  const maxBytes = dialect.keepsJournals ? service.maxStateBytes : undefined; // older clients could not read the token
-  const kept = new KeptState(
-    newState,
-    opened,
-    service.outsideState,
-    service.codec,
-    service.migrate,
-    maxBytes,
-  );
-  if (!dialect.keepsProgress) return { kept, cookies, history: undefined, hasRandomDefaults: false };
-  const isOldToken = token === true && cookie !== undefined && historyNameOf(cookie) === undefined;
+  const kept = new KeptState(newState, opened, service.outsideState, service.migrate, service.maxStateBytes);
+  const isVersion2Token = token === true && cookie !== undefined && historyNameOf(cookie) === undefined;
   let history;
-  if (isOldToken) history = SessionHistory.fromToken(digest, tokenNameOf(cookie), opened);
+  if (isVersion2Token) history = SessionHistory.fromToken(digest, tokenNameOf(cookie), opened);
   else if (kept.historyLine === undefined) history = SessionHistory.begin(digest, host);
   else history = SessionHistory.continue(digest, host, kept.historyLine, name);
   const keepsWhole = joins === true && history.line === kept.historyLine;

@@ -24,7 +24,7 @@ export class PrefixChecksums {
 
   /** Call it after each item. @returns false if the item ends a prefix that differs from the earlier run's */
   add(items: ItemChecksum): boolean {
-    // A checksum over words depends on the peers' versions, so two runs with the same items can differ in it.
+    // A checksum over words depends on where a run has begun, so two runs with the same items can differ in it.
     if (items.count !== this.#nextCount || hasWordsTag(items.text)) return true;
     const checksum = items.text.slice(-checksumLength);
     const expected = this.#expected[this.#own.length] ?? checksum;

@@ -28,7 +28,7 @@ export class RerunCheck {
   readonly #stale = new Set<string>();
   readonly #isIncomplete: boolean;
   readonly #fingerprint: (text: string) => string;
-  /** As found when it last was checked before it had caught up. */
+  /** It has read a stale field before it had caught up. */
   #hasMisread = false;
   #phase: 'starting' | 'replaying' | 'caught-up' = 'starting';
 
@@ -52,12 +52,6 @@ export class RerunCheck {
     return this.#lacking.keys();
   }
 
-  /** It has read a stale field before it had caught up. */
-  get hasMisread(): boolean {
-    if (this.#phase === 'caught-up') return this.#hasMisread;
-    return [...this.#stale].some((name) => this.watch.firstUseOf(name) === 'read');
-  }
-
   /** Other calls have changed these fields. */
   onOthers(names: readonly string[]): void {
     if (this.#phase === 'caught-up') return;
@@ -76,7 +70,8 @@ export class RerunCheck {
           this.#forget(name);
       }
     if (this.#phase !== 'caught-up') {
-      this.#hasMisread = !hasSkipped && this.hasMisread;
+      this.#hasMisread =
+        !hasSkipped && [...this.#stale].some((name) => this.watch.firstUseOf(name) === 'read');
       this.#phase = hasCaughtUp ? 'caught-up' : 'replaying';
       if (hasCaughtUp) for (const name of this.#stale) if (!this.#lacking.has(name)) this.watch.remove(name);
     }

@@ -23,7 +23,7 @@ export class ResultPacker {
     this.#options = options;
   }
 
-  /** @returns undefined if the service's codec has to encode it */
+  /** @returns undefined if it has to be encoded as JSON */
   pack(method: string, result: unknown): Uint8Array | undefined {
     if (typeof result !== 'object' || result === null) return undefined;
     const pause = this.#pauses.get(method);

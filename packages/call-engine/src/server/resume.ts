@@ -1,15 +1,14 @@
 // What a call has to know of its last run if it runs again. The client keeps it as text, and hands it to the next server.
 import { isRecord } from '../call-messages.ts';
 
-/** Where a call has committed last. */
-export interface Checkpoint {
+/**
+ * Where a call has committed changes before its end. No server of this release makes one, but a browser's stored position may have one, and so
+ * may a call that comes from a server of 0.8.0. The next run begins there.
+ */
+interface Checkpoint {
   /** Items that it had yielded, and their checksum. */
   readonly items: number;
   readonly checksum: string;
-  /** Checkpoints since the last item that have committed a change after an effect outside of the state. */
-  readonly step: number;
-  /** Items of earlier tries with the same key, which count in the places of inner calls. */
-  readonly offset?: number | undefined;
   /** All checkpoints of the call that were further than the one before. */
   readonly count: number;
 }
@@ -25,13 +24,13 @@ export interface Resume {
    * The list is there, even if empty, while a stream that may change fields has yielded a single item.
    */
   readonly own?: readonly (readonly [name: string, fingerprint: string])[] | undefined;
-  /** Fields that other calls have changed since the stream began, or since its checkpoint. */
+  /** Fields that other calls have changed since the stream began. */
   readonly others?: readonly string[] | undefined;
   /** A fingerprint of where its reader was at each of those commits, since its own changes may depend on that. */
   readonly beside?: string | undefined;
   /** There were too many fields to list. */
   readonly isIncomplete?: boolean | undefined;
-  /** Inner calls that were made before the first item, and never since. */
+  /** Defined if the handler leaves out the reader's items. Only a server of 0.8.0 lists anything: calls that it made before the first item. */
   readonly prologue?: readonly string[] | undefined;
   /** Short checksums of the first 1, 2, 4, 8… items. They cover only items that were sent before this text. */
   readonly prefixes?: readonly string[] | undefined;
@@ -103,6 +102,6 @@ function isResume(resume: unknown): resume is Resume {
 }
 
 function isCheckpoint(checkpoint: unknown): boolean {
-  const { items, checksum, step, count, offset = 0 } = isRecord(checkpoint) ? checkpoint : {};
-  return [items, step, count, offset].every(Number.isSafeInteger) && typeof checksum === 'string';
+  const { items, checksum, count } = isRecord(checkpoint) ? checkpoint : {};
+  return [items, count].every(Number.isSafeInteger) && typeof checksum === 'string';
 }

@@ -50,8 +50,6 @@ export interface CallServerOptions {
   readonly hostName?: string | undefined;
   /** Clients may overrule the pool's policy by what they have seen of its servers. */
   readonly invitesComparison?: boolean | undefined;
-  /** The newest version of the format that it speaks. Default: the newest there is. */
-  readonly maxVersion?: number | undefined;
   /** For tests: sends each session away after each call. */
   readonly movesSessions?: boolean | undefined;
 }

@@ -25,7 +25,7 @@ export class SessionHistory {
     this.#origin = origin;
   }
 
-  /** For a new session, and one that a server of version 2 has had. */
+  /** For a new session, and for a cookie of version 2 that is no token. */
   static begin(digest: Digest, host: Host): SessionHistory {
     return new SessionHistory(digest, randomName(host), randomName(host));
   }
@@ -56,7 +56,7 @@ export class SessionHistory {
     return this.#origin === undefined ? this.#secret : `${this.#secret} ${this.#origin}`;
   }
 
-  /** Reads and saves have not changed the keys of a token of version 2 either. @returns the key as that token made it, if it is one of those */
+  /** Reads and saves do not change the keys of a token of version 2. @returns the key as that token made it, if it is one of those */
   originalOf(key: string): string | undefined {
     const origin = this.#origin;
     if (origin === undefined || !key.startsWith(`${origin.slice(0, historyNameLength)}/`)) return undefined;

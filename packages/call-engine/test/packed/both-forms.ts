@@ -1,20 +1,16 @@
-// Sends a value as a server would, to a client of version 5 and to one of version 6.
+// Sends a value as a server would, once packed and once as JSON.
 import assert from 'node:assert/strict';
 import { inspect, types } from 'node:util';
 import { pack } from '../../src/packed/pack.ts';
 import { unpack } from '../../src/packed/unpack.ts';
-import { losslessCodec, plainCodec } from '../../src/value-codec.ts';
-import type { ValueCodec } from '../../src/value-codec.ts';
-import { decodeText } from '../../src/values.ts';
+import { decodeText, encodeValue } from '../../src/values.ts';
 
-export const codecs = [losslessCodec, plainCodec];
-
-export function packWith({ arrayProperties = 'ignore' }: ValueCodec, value: object): Uint8Array | undefined {
-  return pack(value, { types, arrayProperties })?.data;
+export function tryToPack(value: object): Uint8Array | undefined {
+  return pack(value, { types })?.data;
 }
 
 export function packed(value: object): Uint8Array {
-  return packWith(plainCodec, value) ?? assert.fail('the value was not packed');
+  return tryToPack(value) ?? assert.fail('the value was not packed');
 }
 
 /** All that a program can learn about a received value, in order. */
@@ -55,14 +51,14 @@ function within<Result>(setting: Setting, events: string[], work: () => Result):
   }
 }
 
-function send({ make, server = unchanged, client = unchanged }: Case, codec: ValueCodec, packs: boolean) {
+function send({ make, server = unchanged, client = unchanged }: Case, packs: boolean) {
   const events: string[] = [];
   const value = make(events);
   try {
     const sent = within(
       server,
       events,
-      () => (packs ? packWith(codec, value) : undefined) ?? (codec.encode(value, 'result') as string),
+      () => (packs ? tryToPack(value) : undefined) ?? (encodeValue(value, 'result') as string),
     );
     const received = within(client, events, () =>
       typeof sent === 'string' ? decodeText(sent) : unpack(sent),
@@ -74,12 +70,9 @@ function send({ make, server = unchanged, client = unchanged }: Case, codec: Val
   }
 }
 
-/** Asserts that both clients get the same, and that the same code of the program runs. @returns whether any codec has packed it */
+/** Asserts that the client gets the same from both forms, and that the same code of the program runs. @returns whether it was packed */
 export function assertSame(sample: Case): boolean {
-  const arePacked = codecs.map((codec) => {
-    const { isPacked, outcome } = send(sample, codec, true);
-    assert.deepEqual(outcome, send(sample, codec, false).outcome);
-    return isPacked;
-  });
-  return arePacked.includes(true);
+  const { isPacked, outcome } = send(sample, true);
+  assert.deepEqual(outcome, send(sample, false).outcome);
+  return isPacked;
 }

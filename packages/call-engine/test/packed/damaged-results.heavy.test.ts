@@ -155,7 +155,7 @@ test('a long key is not repeated without limit in the notes of the JSON form', (
 
 test('a reply with a damaged result is no reply', () => {
   const replyOf = (data: Uint8Array) => {
-    const message = shortMessage(6, { type: 'result', id: 1, state: 0, isPacked: true }, data);
+    const message = shortMessage({ type: 'result', id: 1, state: 0, isPacked: true }, data);
     return readReply(message ?? expect.unreachable());
   };
   expect(replyOf(messageOf([nullTag]))?.value).toBeNull();

@@ -7,7 +7,7 @@ import { shortMessage } from '../../src/short-heads.ts';
 const listOf = <Item>(length: number, itemOf: (id: number) => Item) =>
   Array.from({ length }, (_, id) => itemOf(id));
 const rows = listOf(20, (id) => ({ id, at: new Date(id) }));
-const newPacker = () => new ResultPacker({ types, arrayProperties: 'ignore' });
+const newPacker = () => new ResultPacker({ types });
 
 /** How many results go without an attempt, before rows are packed again. */
 function pauseOf(packer: ResultPacker, method: string): number {
@@ -46,6 +46,6 @@ test('a packed result travels with either form of a head, and with a cookie', ()
   const head = { type: 'result', id: 7, state: 2, isPacked: true } as const;
   const data = newPacker().pack('list', rows);
   const cookie = Uint8Array.of(1, 2, 3);
-  for (const message of [shortMessage(6, head, data, cookie), callMessage(head, data, cookie)])
+  for (const message of [shortMessage(head, data, cookie), callMessage(head, data, cookie)])
     expect(message && readReply(message)).toMatchObject({ head: { id: 7, state: 2 }, value: rows, cookie });
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { unpack, unpackToJsonForm } from '../../src/packed/unpack.ts';
 import { bytesOf, encodeValue, maxValueBytes, textOfValue } from '../../src/values.ts';
-import { assertSame, codecs, packWith, packed } from './both-forms.ts';
+import { assertSame, packed, tryToPack } from './both-forms.ts';
 import { mixedTree, plainTree } from './generated-values.ts';
 import { oddPrograms } from './odd-programs.ts';
 
@@ -18,7 +18,7 @@ function padded(value: object, sizeBytes: number): object {
 }
 
 function isPacked(value: object): boolean {
-  return codecs.some((codec) => packWith(codec, value) !== undefined);
+  return tryToPack(value) !== undefined;
 }
 
 const listOf = (length: number, itemOf: (index: number) => unknown) =>

@@ -179,7 +179,7 @@ export class PageCall implements CallOutput {
       if (spec.purpose !== 'call') return spec.call;
       return {
         method: spec.method,
-        input: textOfValue(spec.input, 'input', 'reject'),
+        input: textOfValue(spec.input, 'input'),
         key: options.key,
         id: randomName(),
       };

@@ -2,11 +2,11 @@ import { isDeepStrictEqual } from 'node:util';
 import {
   callFailures,
   diverged,
+  encodeValue,
   historyNameOf,
   isAtPaidCheckpoint,
   joinResume,
   keyMarkOf,
-  plainCodec,
   renewalOf,
   repeatsEffects,
   splitResume,
@@ -304,7 +304,7 @@ export class RelayedCall implements CallObserver, FrameSource {
     return {
       method: this.#method,
       isByName: true,
-      input: plainCodec.encode(takeInput(), 'input'),
+      input: encodeValue(takeInput(), 'input'),
       meta: caller.meta,
       key: wireKey,
       deadlineMs: host.nowMs() + (leftMs ?? Infinity),

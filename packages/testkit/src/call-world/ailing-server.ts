@@ -52,8 +52,8 @@ export class AilingServer implements ElementService, CallService {
     for (const session of this.#scheduler.sessions.values()) session.leave();
   }
 
-  kindOf(): 'read' {
-    return 'read';
+  hasMethod(): boolean {
+    return true;
   }
 
   run(call: ServedCall): RunningCall {

@@ -157,9 +157,8 @@ export class CountingCalls implements ElementService, CallService {
     for (const server of this.#servers) server.leave();
   }
 
-  kindOf(method: string): 'change' | 'read' | undefined {
-    if (!callMethods.some((known) => known === method)) return undefined;
-    return method === 'count' || this.newState === undefined ? 'read' : 'change';
+  hasMethod(method: string): boolean {
+    return callMethods.some((known) => known === method);
   }
 
   run(call: ServedCall, state: object): RunningCall {

@@ -148,7 +148,8 @@ class CallWorld {
     for (const session of this.#sessions) session.call('get', 0); // some have lost their server in the upgrade
     this.#world.clock.runFor(10_000);
     const { failovers } = this.#counts;
-    for (const session of this.#sessions) for (let page = 0; page < 8; page++) session.call('page', 50);
+    const pages = this.#hasState ? 8 : 8 * elements.length; // calls without a session spread over the servers
+    for (const session of this.#sessions) for (let page = 0; page < pages; page++) session.call('page', 50);
     this.#world.clock.runFor(2 * timeouts.silenceTimeoutMs);
     for (const { openCalls } of this.#sessions)
       if (openCalls > 0 || this.#counts.failovers > failovers)

@@ -112,7 +112,7 @@ function startCalls(user: UserProcess, silenceTimeoutMs: number, hasSignal: bool
 function nameService(name: string, { host }: ServiceContext): ElementService {
   const service: CallService = {
     methods: ['name'],
-    kindOf: () => 'read',
+    hasMethod: () => true,
     newState: undefined,
     once: new Set(),
     run: (call) => {

@@ -25,8 +25,8 @@ export class WorkloadService implements CallService {
     this.#nowMs = nowMs;
   }
 
-  kindOf(): 'read' {
-    return 'read';
+  hasMethod(): boolean {
+    return true;
   }
 
   run(call: ServedCall): RunningCall {

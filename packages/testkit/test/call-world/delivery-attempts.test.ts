@@ -44,7 +44,7 @@ function poolOf({ maxDeliveryAttempts, maxStreams = [9, 9, 9] }: PoolOptions) {
     const index = Number(name.slice(1));
     const service: CallService = {
       methods: ['get', 'wait', 'kill', 'killSlowly', 'quiet', 'busy', 'yieldAndKill'],
-      kindOf: () => 'change',
+      hasMethod: () => true,
       newState: () => ({}),
       once: new Set(),
       run: (call) => {

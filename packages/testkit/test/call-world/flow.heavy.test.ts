@@ -2,7 +2,7 @@ import { CallScheduler, CallServer } from '@rserpool/call-engine';
 import type { CallOrder, CallOutcome, CallService, PendingCall } from '@rserpool/call-engine';
 import { ServedSession, plainCookies } from '@rserpool/core';
 import { PoolWorld } from '@rserpool/world';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { newCallClient } from '../../src/call-world/new-call-client.ts';
 
 const silenceTimeoutMs = 1_000;
@@ -48,7 +48,7 @@ class Pair {
   /** `make` answers with as many bytes as it is asked for, `count` with the size of its input, and `hang` when it is withdrawn. */
   get #service(): CallService {
     return {
-      kindOf: () => 'read',
+      hasMethod: () => true,
       newState: undefined,
       once: new Set(),
       run: (call) => {
@@ -157,15 +157,4 @@ describe('calls that need more room than their connection has', () => {
     pair.run(3_000);
     expect(pair.ends).toContain('withdrawn');
   });
-});
-
-it('a server that has stalled is left, although it says that it is working', () => {
-  const pair = new Pair('typed');
-  const tapped = vi.spyOn(pair.user as unknown as { tapped(): object }, 'tapped');
-  pair.call({ method: 'hang' });
-  pair.run(5 * silenceTimeoutMs);
-  expect(pair.losses).toEqual([]);
-  Object.assign(tapped.mock.results[0]?.value as object, { isPeerStalled: true });
-  pair.run(silenceTimeoutMs);
-  expect(pair.losses).toEqual(['silent']);
 });

@@ -15,7 +15,7 @@ function poolOf(policy: 'priority' | 'round-robin', ...names: string[]) {
   for (const [index, name] of names.entries()) {
     const service: CallService = {
       methods: ['name'],
-      kindOf: () => 'read',
+      hasMethod: () => true,
       newState: undefined,
       once: new Set(),
       run: (call) => {

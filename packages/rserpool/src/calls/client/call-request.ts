@@ -1,4 +1,4 @@
-import { plainCodec } from '@rserpool/call-engine';
+import { encodeValue } from '@rserpool/call-engine';
 import type { CallSession, EncodedValue } from '@rserpool/call-engine';
 import { performance } from '@rserpool/transport';
 import type { CallOptions } from './call-options.ts';
@@ -48,7 +48,7 @@ export class CallRequest {
     this.options = options;
     this.reader = new ItemReader(this);
     this.upload = Upload.of(input);
-    this.input = plainCodec.encode(this.upload === undefined ? input : this.upload.rest, 'input');
+    this.input = encodeValue(this.upload === undefined ? input : this.upload.rest, 'input');
     this.parent = isParentCall(options.parent) ? options.parent : undefined;
     const pool = target.pool.name;
     if (options.key !== undefined) this.key = wireKeyOf(pool, options.key, target.gatewayKeyMark);

@@ -1,6 +1,6 @@
 import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
-import { plainCodec } from '@rserpool/call-engine';
+import { encodeValue } from '@rserpool/call-engine';
 import type { PendingCall } from '@rserpool/call-engine';
 import { TransportError } from '@rserpool/core';
 import { isStream } from '../hooks.ts';
@@ -53,7 +53,7 @@ export class Upload {
     this.#parts ??= this.#source[Symbol.asyncIterator]();
     while (call.wantsPart) {
       const part = await this.#parts.next();
-      call.addPart(part.done === true ? part : { value: plainCodec.encode(part.value, 'part') });
+      call.addPart(part.done === true ? part : { value: encodeValue(part.value, 'part') });
       onPart();
     }
     this.#isReading = false;

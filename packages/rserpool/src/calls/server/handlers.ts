@@ -1,6 +1,6 @@
 import { types } from 'node:util';
-import { ResultPacker, plainCodec } from '@rserpool/call-engine';
-import type { CallKind, CallService, RunningCall, ServedCall, ValueCodec } from '@rserpool/call-engine';
+import { ResultPacker } from '@rserpool/call-engine';
+import type { CallService, RunningCall, ServedCall } from '@rserpool/call-engine';
 import type { Log } from '@rserpool/pool';
 import { wrongArgument } from '@rserpool/pool/internal';
 import { schemasOf } from './contracts.ts';
@@ -22,12 +22,9 @@ export class Handlers implements CallService {
   readonly once: ReadonlySet<string>;
   readonly methods: readonly string[];
   readonly hidesSave: boolean;
-  readonly methodHint = " in the server's option 'methods'";
   readonly migrate: CallService['migrate'];
-  readonly codec: ValueCodec = { ...plainCodec, isLazy: true };
-  readonly packer = new ResultPacker({ types, arrayProperties: 'reject' });
+  readonly packer = new ResultPacker({ types });
   readonly maxStateBytes: number | undefined;
-  readonly undoesTimedOutStreams = true;
   readonly hasOwners: boolean;
   readonly steps = new StepMonitor();
   readonly busy = { runs: 0 };
@@ -84,8 +81,8 @@ export class Handlers implements CallService {
     this.#warnsOfSessions = Session === undefined && ancestryOf(target).own.length > 1;
   }
 
-  kindOf(name: string): CallKind | undefined {
-    return this.#handlers.has(name) ? 'change' : undefined;
+  hasMethod(name: string): boolean {
+    return this.#handlers.has(name);
   }
 
   run(served: ServedCall, state: object): RunningCall {

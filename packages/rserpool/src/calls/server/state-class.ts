@@ -1,6 +1,6 @@
 // Finds what a class would lose when a session moves to another server.
 import { EventEmitter } from 'node:events';
-import { KeptState, plainCodec } from '@rserpool/call-engine';
+import { KeptState } from '@rserpool/call-engine';
 import { privateFieldsOf } from './class-source.ts';
 import { messageOf } from '../call-error.ts';
 import { ancestryOf, wrongHandler } from './served-methods.ts';
@@ -38,7 +38,7 @@ export function checkStateClass(Session: SessionClass, maxStateBytes?: number): 
     throw wrong(`field '${arrow}' holds a function, and fields are state: make it a method`);
   const outside = new Set(Reflect.ownKeys(new Base()));
   try {
-    new KeptState(() => instance, [], outside, plainCodec, undefined, maxStateBytes).replace(instance);
+    new KeptState(() => instance, [], outside, undefined, maxStateBytes).replace(instance);
   } catch (thrown) {
     throw wrong(`${messageOf(thrown)}: ${dependencies}`);
   }

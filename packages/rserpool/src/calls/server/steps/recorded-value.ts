@@ -17,7 +17,7 @@ const standardProperties = new Set<string | symbol>(['name', 'code', 'message', 
 
 /** @throws TransportError unless the value is plain data that fits into a message */
 export function plainTextOf(value: unknown, name: string): string {
-  const text = textOfValue(value, name, 'reject');
+  const text = textOfValue(value, name);
   withinLimit(text, name);
   return text;
 }
