@@ -45,18 +45,11 @@ export const callMutations: readonly Mutation[] = [
     to: 'maxLosses',
   },
   {
-    name: 'calls-of-another-server-run',
-    broken: 'a server runs calls that were sent before hello, for the server before it',
-    file: 'server/call-server.ts',
-    from: 'this.#welcome(request.head);',
-    to: "this.#welcome(request.head);\n    else {\n      this.#welcome({ session: 'unknown', hasState: false, state: 0, workingMs: 500 });\n      this.#take(this.#link, this.#link.dialect.read(request), message);\n    }",
-  },
-  {
     name: 'state-not-compared',
     broken: 'a server that cannot read the state of a session begins it anew',
     file: 'server/opened-state.ts',
     from: "if (typeof opened === 'string') return opened;",
-    to: "if (typeof opened === 'string')\n    return openState({ host, service, digest, sealing }, newState, {}, undefined, dialect);",
+    to: "if (typeof opened === 'string')\n    return openState({ host, service, digest, sealing }, newState, {}, undefined);",
   },
   {
     name: 'failed-calls-leave-traces',
@@ -117,9 +110,8 @@ export const callMutations: readonly Mutation[] = [
   {
     name: 'change-in-place-of-the-state',
     broken: 'a caller keeps only the last change, without the state that it belongs to',
-    package: 'core',
-    file: 'session/cookies/cookie-store.ts',
-    from: 'isChangeOf(this.#whole, cookie) ? this.#whole : undefined',
+    file: 'client/held-state.ts',
+    from: 'isChangeOf(this.#whole, cookie) ? cookie : undefined',
     to: 'isChangeOf(this.#whole, cookie) ? undefined : undefined',
   },
   {
@@ -160,9 +152,9 @@ export const callMutations: readonly Mutation[] = [
   {
     name: 'leaving-without-a-word',
     broken: 'a server that leaves does not say that it has not begun the calls that are left',
-    file: 'compatibility/version-1-client.ts',
-    from: '    else this.#connection.reject();\n    return true;',
-    to: '    else this.#connection.close();\n    return true;',
+    file: 'server/call-server.ts',
+    from: "reason: 'moved', begun: []",
+    to: "reason: 'moved', begun: [id]",
   },
   {
     name: 'idle-sessions-lose-their-change',

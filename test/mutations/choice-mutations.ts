@@ -53,10 +53,10 @@ export const choiceMutations: readonly Mutation[] = [
   },
   {
     name: 'named-policy-overruled',
-    broken: 'a client compares servers although the program has named a policy',
-    file: 'client/server-choice.ts',
-    from: 'isInvited !== true',
-    to: 'false',
+    broken: 'a server invites comparisons although the program has named a policy',
+    file: 'server/call-server.ts',
+    from: '      compare,',
+    to: '      compare: true,',
   },
   {
     name: 'calls-wait-for-connections',

@@ -21,7 +21,7 @@ test/mutations/seeds.json. That world must hold without the mutation. An excepti
 
 Options
   --sctp, --calls, --sara   these engines instead
-  --steps                   steps, tokens and checkpoints instead
+  --steps                   steps, tokens and streams instead
   --only NAME               one mutation; can be repeated
   --save                    keep the seeds that were found, which makes the next run faster
   --workers N               processes (2)

@@ -1,6 +1,6 @@
 import type { Mutation } from './mutation.ts';
 
-/** Of steps, journals, checkpoints and the keys of tokens. */
+/** Of steps, journals, reruns and the keys of tokens. */
 export const stepMutations: readonly Mutation[] = [
   {
     name: 'recorded-step-runs-again',
@@ -86,18 +86,12 @@ export const stepMutations: readonly Mutation[] = [
     to: 'journal?.segments.slice(0, 0)',
   },
   {
-    name: 'retry-forgets-its-place',
-    broken: 'a retry after a checkpoint takes the keys of the first inner calls',
-    file: 'server/call-progress.ts',
-    from: 'resume, placing, retried)',
-    to: 'resume, placing)',
-  },
-  {
-    name: 'rerun-commits-what-it-lacks',
-    broken: 'a stream that leaves out items commits without their changes',
+    name: 'rerun-commits-what-it-misread',
+    broken:
+      'a stream that runs again commits what it has made of a field that another call has changed since',
     file: 'server/rerun-check.ts',
-    from: 'new Map(own)',
-    to: 'new Map()',
+    from: 'this.#hasMisread && changed !== undefined',
+    to: 'false',
   },
   {
     name: 'history-stands-still',
@@ -167,7 +161,7 @@ export const stepMutations: readonly Mutation[] = [
     broken: 'a TypeError discards the journal',
     package: 'rserpool',
     file: 'calls/server/steps/step-run.ts',
-    from: '!rules.finishesCall(end.thrown, log)',
+    from: '!finishesCall(end.thrown)',
     to: 'false',
   },
   {
