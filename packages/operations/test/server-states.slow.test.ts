@@ -1,19 +1,17 @@
 // The states of servers, with real sockets, and with the registrars and clients of the last release.
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
-import { lastRelease } from '@rserpool/testkit/releases';
 import * as current from 'rserpool';
 import { connect, serve } from 'rserpool/rpc';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { CallServer } from '../../call-engine/src/index.ts';
 import { noOpenssl, TestAuthority } from '../../cli/test/test-certificates.ts';
 import { NodeHost } from '../../pool/src/network/node-host.ts';
-import { oldLibrary } from '../../rserpool/test/old-library.ts';
+import { released } from '../../../test/releases/libraries.ts';
 import { drainServers, resumeServers } from '../src/operations.ts';
 
 type Library = typeof current;
 const { PoolElement, silent: log } = current;
-const released = await oldLibrary(lastRelease);
 const waiting = { timeout: 60_000, interval: 20 };
 const quickly = { log, timeoutMs: 60_000, retryDelayMs: 50, lossJitterMs: 10 };
 
@@ -54,18 +52,18 @@ function untilListed(registrar: current.Registrar, expected: string[]): Promise<
 test('the last release selects no sick or drained server, also after a takeover', async () => {
   const registrar = await startRegistrar(current);
   const peers = [registrar.enrpAddress];
-  const old = await startRegistrar(released, { peers });
+  const old = await startRegistrar(released.pools, { peers });
   let isHealthy = true;
   const healthy = (): boolean => isHealthy;
   await register(registrar, { elementId: 1 });
   const sick = await register(registrar, { elementId: 2, healthy });
   await register(old, { elementId: 3, healthy });
   const drained = await register(registrar, { elementId: 4 });
-  await untilSelected(released, old, [1, 2, 3, 4]);
+  await untilSelected(released.pools, old, [1, 2, 3, 4]);
   isHealthy = false;
   await drainServers({ registrars: peers, server: 4, log });
-  const late = await startRegistrar(released, { peers });
-  for (const asked of [registrar, old, late]) await untilSelected(released, asked, [1]);
+  const late = await startRegistrar(released.pools, { peers });
+  for (const asked of [registrar, old, late]) await untilSelected(released.pools, asked, [1]);
   await late.stop();
   const listed = (): number[] =>
     old.state.pools.flatMap(({ elements }) => elements.map(({ elementId }) => elementId));
@@ -79,9 +77,9 @@ test('the last release selects no sick or drained server, also after a takeover'
     );
   await vi.waitFor(() => expect(sick.state.phase).toBe('drained'), waiting);
   await vi.waitFor(() => expect(drained.state.phase).toBe('registered'), waiting);
-  await untilSelected(released, old, [1]);
+  await untilSelected(released.pools, old, [1]);
   isHealthy = true;
-  await untilSelected(released, old, [1, 2, 3]);
+  await untilSelected(released.pools, old, [1, 2, 3]);
 });
 
 test('a server that is sick from its start is listed, with a reason of one short line, and a drain outlasts its recovery', async () => {

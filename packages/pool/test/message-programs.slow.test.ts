@@ -1,12 +1,11 @@
 import { Socket } from 'node:dgram';
 import { EventEmitter } from 'node:events';
-import { lastRelease } from '@rserpool/testkit/releases';
 import { afterEach, beforeEach, describe, expect, vi } from 'vitest';
 import { testInterruptedUpload, testPrograms } from './message-programs.ts';
-import { oldLibrary } from '../../rserpool/test/old-library.ts';
+import { released } from '../../../test/releases/libraries.ts';
 
 const sctp = { transport: 'sctp-udp' } as const;
-const released = () => oldLibrary(lastRelease);
+const lastRelease = () => Promise.resolve(released.pools);
 const runs = { numRuns: 20 };
 
 describe('with 3 % packet loss', () => {
@@ -34,10 +33,10 @@ describe('with 3 % packet loss', () => {
   testInterruptedUpload({ transport: sctp, runs });
 
   describe.each(['client', 'server'])('and a %s of the last release', (side) => {
-    testPrograms({ transport: sctp, runs, [side]: released });
+    testPrograms({ transport: sctp, runs, [side]: lastRelease });
   });
 });
 
 describe.each(['client', 'server'])('over TCP with a %s of the last release', (side) => {
-  testPrograms({ transport: { transport: 'tcp' }, runs, [side]: released });
+  testPrograms({ transport: { transport: 'tcp' }, runs, [side]: lastRelease });
 });

@@ -1,12 +1,11 @@
 // States in parts between this tree and the last release.
-import { lastRelease } from '@rserpool/testkit/releases';
 import { expect, onTestFinished, test } from 'vitest';
 import * as current from '../src/index.ts';
 import type { ServedSession } from '../src/index.ts';
-import { oldLibrary } from '../../rserpool/test/old-library.ts';
+import { released } from '../../../test/releases/libraries.ts';
 import { startRegistrar } from './world.ts';
 
-const libraries = { released: await oldLibrary(lastRelease), current };
+const libraries = { released: released.pools, current };
 type Version = keyof typeof libraries;
 const cookies = { keys: new Map([[1, new Uint8Array(32)]]), sealingKeyId: 1 };
 const immutable = new Uint8Array(1_000).fill(7);

@@ -105,11 +105,6 @@ export interface Association {
   roundTripTimeMs(): number | undefined;
   /** Only our own SCTP reports them. */
   paths?(): readonly NetworkPath[];
-  /**
-   * The peer waits for room, has not read since, and is of a release whose `pause` also stops acknowledgements. If it has
-   * paused until there is room, it will never read again. Only TCP and TLS have such peers.
-   */
-  readonly isPeerStalled?: boolean;
   /** The peer has missed a heartbeat, but is not yet lost. Not every transport can tell. */
   readonly isPeerOverdue?: boolean;
   /** The time since anything, even a heartbeat, last came from the peer's process. Not every transport can tell. */
