@@ -12,6 +12,7 @@ import { JobPlan } from './client/job-plan.ts';
 import type { PlanOptions } from './client/job-plan.ts';
 import { commandLine, inSlot, JobReporter, tagOf } from './client/job-reporter.ts';
 import type { ReporterOptions } from './client/job-reporter.ts';
+import { withLogCheck } from './client/orphaned-jobs.ts';
 import { PoolRun } from './client/pool-run.ts';
 import type { RunOptions } from './client/pool-run.ts';
 import { runOnAll } from './client/run-on-all.ts';
@@ -174,7 +175,7 @@ interface Source extends Pick<RunOptions, 'environment'> {
 
 async function sourceOf(work: Parameters<typeof runJobs>[0], settings: Settings): Promise<Source> {
   if (!('words' in work)) {
-    const source = await planned(work, [], settings);
+    const source = await planned(withLogCheck(work, Array.isArray(work), settings), [], settings);
     return { ...source, count: Array.isArray(work) ? await source.plan.preview() : undefined };
   }
   const told = new Set<string>(); // files can be read twice
@@ -185,7 +186,9 @@ async function sourceOf(work: Parameters<typeof runJobs>[0], settings: Settings)
   const files = new ValueFiles(settings.directory, tell, settings.wrapPipe);
   const jobs = new CommandLineJobs(work, { ...settings, tell }, files);
   const { each, returns = [], grouping, hasHeader } = work;
-  const source = await planned(jobs, returns, settings);
+  // The blocks of a pipe cover all of its input, however it is cut, so none can be dropped.
+  const checked = each === undefined ? withLogCheck(jobs, jobs.canRepeat, settings) : jobs;
+  const source = await planned(checked, returns, settings);
   const { plan } = source;
   if (each === undefined) return { ...source, count: jobs.canRepeat ? await plan.preview() : undefined };
   const jobAt = (seq: number): Job => jobs.job({ seq, values: [], names: [] });

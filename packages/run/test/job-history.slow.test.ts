@@ -204,6 +204,16 @@ describe.skipIf(lacks(missingLinux('/proc'), missingProgram('perl', 'git')))('a 
     expect(await run('a b')).toMatchObject({ ran: '', told: [expect.stringContaining('does not say')] });
   });
 
+  test('but none does, and no result changes, while a failed job is missing from the list', async () => {
+    const { ran, sh } = await sweep('test {} != b', { results: 't.csv' });
+    await ran('a b');
+    const before = sh('cat log t.csv');
+    await expect(ran('a c')).rejects.toThrow('job 2: test b != b');
+    expect(sh('cat log t.csv')).toBe(before);
+    sh("sed -i '/^2/d' log");
+    expect(await ran('a c')).toBe('c');
+  });
+
   test('records that are cut off, unknown, or left from a removed log do no harm', async () => {
     const { run, ran, sh, directory } = await sweep('true', { variables: ['BETA=1'] });
     await ran('a');

@@ -48,4 +48,4 @@ export class LogFindings {
   }
 }
 
-const printable = (text: string): string => text.slice(0, 200).replace(/\p{Cc}/gu, '?');
+export const printable = (text: string): string => text.slice(0, 200).replace(/\p{Cc}/gu, '?');

@@ -44,8 +44,10 @@ export interface LogLine extends Pick<JobRecord, 'seq' | 'startedAtMs'> {
   readonly hasSucceeded: boolean;
 }
 
+export type LoggedJob = LogLine & Pick<JobRecord, 'command'>;
+
 /** @returns undefined for the header */
-export function loggedJob(line: string): (LogLine & Pick<JobRecord, 'command'>) | undefined {
+export function loggedJob(line: string): LoggedJob | undefined {
   const [seq = '', , start, , , , exitCode, signal, ...rest] = line.replace(/\r?\n?$/, '').split('\t');
   if (!/^\d+$/.test(seq)) return undefined;
   return {
@@ -141,6 +143,13 @@ export class LoggedJobs {
   #keyOf(command: string, seq: number | undefined, group = ''): string {
     return `${this.#isNumbered ? (seq ?? '') : ''}\n${group}\n${command}`;
   }
+}
+
+/** Every text that a log may have for the command of a job. */
+export function loggedForms({ command, fullyQuotedCommand = command }: Logged): readonly string[] {
+  return [
+    ...new Set([oneLine(command), oneLine(fullyQuotedCommand), fullyQuotedCommand.replaceAll('\n', ' ')]),
+  ];
 }
 
 /** The jobs that the log does not know as succeeded. A line that was cut off by a crash has no end, and does not count. */
