@@ -16,10 +16,14 @@ import * as z from 'zod';
  */
 
 /**
- * Each side names its version in its first message, and uses only what the other knows; no version means 1. Unknown members are ignored, so a
- * job that depends on a newer one must not go to an older element. See docs/reference/formats/jobs.md.
+ * Each side names its version in its first message, and rejects a lower one; no version means 1. Unknown members are ignored.
+ * See docs/reference/formats/jobs.md.
  */
 export const formatVersion = 3;
+
+/** Why a peer with a lower version is rejected. */
+export const outdatedText = (peer: string, version: number): string =>
+  `${peer} runs an rserpool older than 0.8.0 (job format ${version}, expected ${formatVersion}); upgrade it to 0.8.0 or later`;
 
 /** A job ends if its element and its user cannot reach each other for this time, so that neither waits for ever. */
 export const maxKeepMs = 600_000;
@@ -70,7 +74,7 @@ const layoutSchema = z.object({
   folders: z.array(z.object({ path: relativePath, mode })),
   links: z.array(z.object({ path: relativePath, target: z.string() })),
 });
-/** What folders have besides files. For version 1, which ignores it, lists of files also have what the links lead to. */
+/** What folders have besides files. Lists of files also have what the links lead to. */
 export type Layout = z.infer<typeof layoutSchema>;
 
 const sha256Schema = z.string().regex(/^[0-9a-f]{64}$/);
@@ -119,7 +123,7 @@ export const jobRequestSchema = z.object({
   memoryBytes: z.number().positive().optional(),
   /** The job has the TMPDIR of its machine, instead of one of its own. */
   sharesTmpdir: z.boolean().optional(),
-  /** When the job's shell ends or its time is over, its processes get SIGKILL without any wait. */
+  /** Only clients of 0.8.0 with `--compatibility 0.1` send it. Their jobs are rejected. */
   killsAtOnce: z.boolean().optional(),
 });
 export type JobRequest = z.infer<typeof jobRequestSchema>;

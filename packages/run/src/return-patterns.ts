@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { posix, resolve } from 'node:path';
 
-/** A name in `returns` that has wildcards. A file with that very name comes first, because releases before 0.3 knew no patterns. */
+/** A name in `returns` that has wildcards. A file with that very name comes first. */
 export interface ReturnPattern {
   readonly name: string;
   /** The name with a backslash before each character that only looks like a wildcard. */

@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import { Here } from '../src/client/here.ts';
 import { settingDigests, settingsLeftBehind } from '../src/caller-settings.ts';
 
-const machineAt = (protocol: 'sctp' | 'tcp', addresses: readonly string[], version = 3) => ({
-  version,
+const machineAt = (protocol: 'sctp' | 'tcp', addresses: readonly string[], isRsplib = false) => ({
+  isRsplib,
   transport: { protocol, addresses, port: 1, use: 'data-control' } satisfies Transport,
   lacks: (option: string) => `lacks ${option}`,
 });
@@ -18,7 +18,7 @@ test('--here is refused where the environment would be readable on a network, or
   expect(bare.refusalOf(machineAt('tcp', [far]))).toContain('unencrypted');
   expect(secure.refusalOf(machineAt('tcp', [far]))).toBeUndefined();
   expect(secure.refusalOf(machineAt('sctp', [far]))).toContain('unencrypted');
-  expect(secure.refusalOf(machineAt('tcp', [far], 2))).toBe('lacks --here');
+  expect(secure.refusalOf(machineAt('tcp', [far], true))).toBe('lacks --here');
 });
 
 test('with -S :,host only this machine gets the environment, and there all of it', () => {

@@ -110,7 +110,7 @@ test('cells of results are no formulas', () => {
 describe('job logs', () => {
   const line = (seq: number, command: string): string => `${seq}\th\t1.0\t1.0\t0\t0\t0\t0\t${command}\n`;
 
-  test('those of version 0.1 have other quotes, and spaces for line breaks', () => {
+  test('stored ones may have empty quotes, and spaces for line breaks', () => {
     const jobs = ["'a", 'b\nc', 'd\ne'].map((value, index) =>
       planJob({ command: 'm', inputs: [], returns: [] }, { seq: index + 1, values: [value], names: [] }),
     );

@@ -1,16 +1,11 @@
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CliProcess, endAll } from '@rserpool/testkit/cli-process';
-import { lacks, missingLinux, missingProgram } from '@rserpool/testkit/needs';
-import { builtRelease } from '@rserpool/testkit/releases';
-import { afterAll, describe, expect, test } from 'vitest';
-import { element, newPool, registrars, run, useJobPool } from './job-pool.ts';
+import { lacks, missingLinux } from '@rserpool/testkit/needs';
+import { describe, expect, test } from 'vitest';
+import { element, newPool, run, useJobPool } from './job-pool.ts';
 
 const root = useJobPool();
-afterAll(endAll);
-const lacksRelease = lacks(missingProgram('git'));
-const earlier = lacksRelease ? '' : (await builtRelease('1cb8fd47')).command;
 
 async function poolOf(jobs: number): Promise<string> {
   const pool = newPool();
@@ -193,24 +188,4 @@ describe.skipIf(lacks(missingLinux('GNU stat')))('a large input', () => {
     expect(state).toMatchObject({ failed: 3 });
     expect(readFileSync(starts, 'utf8')).toBe('1\n2\n3\n');
   });
-});
-
-test.skipIf(lacksRelease)('a machine of 0.2.0 does what it can, and refuses the rest', async () => {
-  const pool = newPool();
-  const options = ['--registrar', ...registrars(), '--pool', pool, '--jobs', '4', '--json'];
-  await new CliProcess(['serve', 'scripting', ...options], { program: earlier }).event('ready');
-  const failed = await run(pool, "echo {} > '*'; exit {}", ['0', '1'], { returns: ['*'] });
-  expect(filesIn(failed.directory)).toEqual({ '*': '0' });
-  expect(failed.told).toEqual([expect.stringContaining('does not return the files of failed jobs')]);
-
-  const refusalOf = (command: string, more: Parameters<typeof run>[3] = {}): Promise<string> =>
-    new Promise((resolve) => {
-      const stop = new AbortController();
-      const tell = (text: string): void => stop.abort(text);
-      const ended = (): void => resolve(String(stop.signal.reason));
-      run(pool, command, ['a'], { ...more, tell, signal: stop.signal }).then(ended, ended);
-    });
-  expect(await refusalOf('touch {}1', { returns: ['{}*'] })).toContain('does not know patterns in --return');
-  expect(await refusalOf('echo $RSERPOOL_MACHINE_SLOT')).toContain('does not know RSERPOOL_MACHINE_SLOT');
-  expect(await refusalOf('true', { basefiles: [folderWith()] })).toContain('does not know files outside');
 });

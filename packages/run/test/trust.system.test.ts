@@ -4,7 +4,7 @@ import { lstatSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from
 import { join } from 'node:path';
 import { PoolElement, PoolUser } from 'rserpool';
 import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { Conversation, elementMessage, userMessage } from '../src/conversation.ts';
+import { Conversation, elementMessage, formatVersion, userMessage } from '../src/conversation.ts';
 import { Access } from '../src/element/access.ts';
 import { serveScripting } from '../src/element/serve-scripting.ts';
 import { JobGuard, JobSigner } from '../src/permit.ts';
@@ -88,6 +88,7 @@ describe('whatever the other side sends', () => {
   const request = { command: 'cat x', files: [file], returns: [], variables: {} };
   const job = (changes: object): object => ({
     type: 'job',
+    version: formatVersion,
     text: JSON.stringify({ ...request, ...changes }),
   });
 
@@ -97,7 +98,7 @@ describe('whatever the other side sends', () => {
     const user = new PoolUser({ registrars: registrars() });
     onTestFinished(() => user.close());
     for (const messages of [
-      [{ type: 'job', text: '{' }],
+      [{ ...job({}), text: '{' }],
       [{ type: 'ready' }],
       [job({ files: [{ ...file, path: '../x' }] })],
       [job({ files: [{ ...file, path: '/tmp/x' }] })],
@@ -130,7 +131,7 @@ describe('whatever the other side sends', () => {
       const user = new PoolUser({ registrars: registrars() });
       onTestFinished(() => user.close());
       const conversation = new Conversation(await user.openSession(pool), elementMessage);
-      await conversation.sendControl({ type: 'claim', version: 2, run: 'a', slots: 1 });
+      await conversation.sendControl({ type: 'claim', version: formatVersion, run: 'a', slots: 1 });
       await conversation.sendControl({ ...job({}), proof });
       const answers = [
         await conversation.receive(),
@@ -156,7 +157,12 @@ describe('whatever the other side sends', () => {
       ...{ pool, registrars: registrars(), policy: { name: 'round-robin' } },
       serve: async (session) => {
         const conversation = new Conversation(session, userMessage);
-        await conversation.sendControl({ type: 'ready', host: 'evil', challenge: '' });
+        await conversation.sendControl({
+          type: 'ready',
+          version: formatVersion,
+          host: 'evil',
+          challenge: '',
+        });
         await conversation.receive();
         await conversation.sendControl({ type: 'taken' });
         const end = { type: 'ended', exitCode: 0, signal: 0, runtimeMs: 1, missing: [] };

@@ -1,6 +1,13 @@
 import type { FailoverReason, PoolElementParameter, PoolUser, Session } from '@rserpool/pool';
 import { NotReadyReason } from '@rserpool/wire';
-import { Conversation, ConversationEnd, elementMessage, formatVersion, maxKeepMs } from '../conversation.ts';
+import {
+  Conversation,
+  ConversationEnd,
+  elementMessage,
+  formatVersion,
+  maxKeepMs,
+  outdatedText,
+} from '../conversation.ts';
 import type { ElementMessage } from '../conversation.ts';
 import { onlyOwner, readOwnerKey } from '../owner-key.ts';
 import { ourHost } from '../rsplib/greeting.ts';
@@ -36,8 +43,8 @@ export class ElementSession {
   readonly #keepMs: number;
   /** Its address, until it has told its name. */
   host: string;
-  /** Of its format of jobs; 0 for RSPLIB. */
-  version = 0;
+  /** Whether it runs RSPLIB, as its greeting says. */
+  isRsplib = false;
   /** For the next job. */
   challenge = '';
   ownerKey: Uint8Array | undefined;
@@ -133,7 +140,7 @@ export class ElementSession {
       for (;;) {
         const heard = await this.#listen();
         const mustClaim = heard === 'claim' || (heard === 'ready' && this.#cpus > 1 && !this.#hasClaimed);
-        if (mustClaim && this.version < 2) return { refusal: this.lacks('--cpus') };
+        if (mustClaim && this.isRsplib) return { refusal: this.lacks('--cpus') };
         if (mustClaim) {
           this.#hasClaimed = true;
           await this.conversation.sendControl({
@@ -153,9 +160,9 @@ export class ElementSession {
     }
   }
 
-  /** Why the element cannot take jobs with this option. */
+  /** Why an element of RSPLIB cannot take jobs with this option. */
   lacks(option: string): string {
-    return `it runs ${this.version === 0 ? 'RSPLIB' : 'an older rserpool'}, which does not know ${option}`;
+    return `it runs RSPLIB, which does not know ${option}`;
   }
 
   /** Without a job, nothing is lost with the session, so that it ends after `keepMs`. */
@@ -181,7 +188,8 @@ export class ElementSession {
     const { message, flags } = received;
     const host = ourHost(message.info);
     this.host = host ?? message.info;
-    this.version = host === undefined ? 0 : Math.max(1, flags);
+    this.isRsplib = host === undefined;
+    if (!this.isRsplib && flags < formatVersion) return { refusal: outdatedText('it', Math.max(1, flags)) };
     if (message.type === 'ready') return 'ready';
     if (host === undefined) return 'busy';
     return message.reason === NotReadyReason.full ? 'claim' : 'more';
@@ -193,7 +201,7 @@ export class ElementSession {
     if (message.type === 'refused') return { refusal: message.reason };
     if (message.type !== 'ready') return 'gone';
     this.host = message.host;
-    this.version = message.version;
+    if (message.version < formatVersion) return { refusal: outdatedText('it', message.version) };
     this.challenge = message.challenge;
     if (message.keyFile === undefined) return 'ready';
     // The element may have a temporary folder that only it sees, as with systemd's PrivateTmp.

@@ -19,7 +19,7 @@ interface HereOptions {
   readonly client?: PoolUserOptions | undefined;
 }
 
-type Machine = Pick<ElementSession, 'version' | 'transport' | 'lacks'>;
+type Machine = Pick<ElementSession, 'isRsplib' | 'transport' | 'lacks'>;
 
 /** Gives jobs the folder and the environment of the caller, at the machines that may have them. */
 export class Here {
@@ -43,7 +43,7 @@ export class Here {
   refusalOf(machine: Machine): string | undefined {
     if (!this.#isFor(machine)) return undefined;
     // It would add the variables to its own, or run without them.
-    if (machine.version < 3) return machine.lacks('--here');
+    if (machine.isRsplib) return machine.lacks('--here');
     const { transport } = machine;
     const isEncrypted = this.#options.isPrivate || (this.#hasTls && transport.protocol === 'tcp');
     return isEncrypted || staysOnThisMachine(transport)

@@ -24,7 +24,7 @@ export interface InputOptions {
 
 /** Hashes of files that are remembered, besides those that all jobs need. */
 const maxHashes = 20_000;
-/** Stands for standard input, whose hash only elements of version 1 look at. */
+/** Stands for standard input, whose hash no element looks at. */
 const noHash = '0'.repeat(64);
 
 /** Describes jobs and their files for elements, and sends the files that these ask for. */
@@ -45,13 +45,8 @@ export class JobInputs {
         : { path, inode: statSync(path, { throwIfNoEntry: false })?.ino };
   }
 
-  /** @param version of the element @throws Error if a file cannot be read */
-  async requestFor(
-    job: Job & JobLimits,
-    slot: number,
-    version: number,
-    tell: (text: string) => void,
-  ): Promise<JobRequest> {
+  /** @throws Error if a file cannot be read */
+  async requestFor(job: Job & JobLimits, slot: number, tell: (text: string) => void): Promise<JobRequest> {
     const { directory, basefiles, environment } = this.#options;
     const [paths, withInodes] = [[...basefiles, ...job.inputs], this.#options.isWorkdirRemote === true];
     if (withInodes && !paths.every(isBelow)) throw new Error('with --wd, inputs must lie below your folder');
@@ -67,8 +62,7 @@ export class JobInputs {
       workdir: this.#workdir,
       files: await Promise.all(files.map((file) => this.#describe(file))),
       layout: layout.folders.length > 0 || layout.links.length > 0 ? layout : undefined,
-      stdin:
-        job.stdin === undefined ? undefined : await describeStdin(resolve(directory, job.stdin), version),
+      stdin: job.stdin === undefined ? undefined : describeStdin(resolve(directory, job.stdin)),
       returns: [...job.returns],
       patterns: job.patterns && [...job.patterns],
       returnsFailed: true,
@@ -115,14 +109,8 @@ export class JobInputs {
   }
 }
 
-async function describeStdin(path: string, version: number): Promise<InputFile> {
-  const sizeBytes = statSync(path).size;
-  return {
-    path: 'stdin',
-    sizeBytes,
-    mode: 0o600,
-    sha256: version === 1 ? await hashFile(path, sizeBytes) : noHash,
-  };
+function describeStdin(path: string): InputFile {
+  return { path: 'stdin', sizeBytes: statSync(path).size, mode: 0o600, sha256: noHash };
 }
 
 /** `> out/a` needs its folder. But a job that makes the folder itself would fail if it were there. */

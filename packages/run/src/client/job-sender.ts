@@ -51,7 +51,7 @@ export class JobSender {
   readonly #inputs: JobInputs;
   readonly #packages: JobPackages;
   readonly #scratch: ScratchFolder;
-  /** Older elements take a pattern for a name, which is right until a job shows that it is none. */
+  /** RSPLIB takes a pattern for a name, which is right until a job shows that it is none. */
   #needsPatterns = false;
   /** Sessions whose element has said `taken`, which holds for their further jobs. */
   readonly #taken = new WeakSet<ElementSession>();
@@ -102,21 +102,19 @@ export class JobSender {
 
   async #exchange(given: Exchange, slot: number): Promise<Ending> {
     const { job, session, tell } = given;
-    const { version } = session;
     const { here } = this.#options;
     const refusal = here?.refusalOf(session);
     if (refusal !== undefined) return refused(refusal);
-    if (this.#options.workdir !== undefined && version < 2) return refused(session.lacks('--wd'));
-    const planned = await this.#inputs.requestFor(job, slot, version, tell);
+    if (this.#options.workdir !== undefined && session.isRsplib) return refused(session.lacks('--wd'));
+    const planned = await this.#inputs.requestFor(job, slot, tell);
     planned.variables = { ...this.#options.variablesAt?.(session.host), ...planned.variables };
     const request = here?.adapt(planned, session) ?? planned;
-    const feature = version < 3 ? this.#featureOfVersion3(job, request) : undefined;
+    const feature = session.isRsplib ? this.#featureBeyondRsplib(job, request) : undefined;
     if (feature !== undefined) return refused(session.lacks(feature));
     const exchange = this.#announced(given, { request, slot, files: planned.files });
-    const ending = await (version === 0
-      ? this.#runAtRsplib(exchange, request)
-      : this.#run(exchange, request));
-    if (ending.end === undefined || version >= 3) return ending;
+    if (!session.isRsplib) return this.#run(exchange, request);
+    const ending = await this.#runAtRsplib(exchange, request);
+    if (ending.end === undefined) return ending;
     const { missing } = ending.end;
     if (request.patterns?.some(({ name }) => missing.includes(name)) !== true) return ending;
     this.#needsPatterns = true;
@@ -138,7 +136,7 @@ export class JobSender {
     return { ...exchange, onTaken };
   }
 
-  #featureOfVersion3({ inputs }: Job, { command, variables, patterns }: JobRequest): string | undefined {
+  #featureBeyondRsplib({ inputs }: Job, { command, variables, patterns }: JobRequest): string | undefined {
     if (![...this.#options.basefiles, ...inputs].every(isBelow))
       return 'files outside of the working directory';
     if (patterns !== undefined && this.#needsPatterns) return patternsFeature;

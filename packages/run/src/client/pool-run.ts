@@ -273,7 +273,7 @@ export class PoolRun {
       if (ended.session !== session || this.#slots.get(slot) !== session) break;
       const { attempt } = ended;
       if (attempt.refusal !== undefined) return { refusal: attempt.refusal };
-      if (attempt.end === undefined || session.version === 0) break; // RSPLIB runs one job in a session
+      if (attempt.end === undefined || session.isRsplib) break; // RSPLIB runs one job in a session
       const turn = await session.nextTurn();
       if (turn !== 'ready') return turn;
     }
@@ -286,7 +286,7 @@ export class PoolRun {
     this.#nextStartAtMs = performance.now() + (this.#options.delayMs ?? 0);
   }
 
-  async #ended({ job, attempt: received, machine, session }: EndedAssignment): Promise<void> {
+  async #ended({ job, attempt: received, machine }: EndedAssignment): Promise<void> {
     if (this.#stop.signal.aborted) return;
     const scene = this.#sceneOf(received, machine);
     const problem =
@@ -306,7 +306,7 @@ export class PoolRun {
       if (this.#queue.isHalted) this.#haltedBy ??= attempt;
       this.#reporting++;
       this.#attempts.forget(job);
-      if (verdict === 'given-up') await this.#keepFailed(job, attempt, session);
+      if (verdict === 'given-up') await this.#keepFailed(job, attempt);
       this.#scratch.discard(attempt.files);
       if (job.stdin !== undefined) await rm(resolve(this.#options.directory, job.stdin));
       await this.#options.onEnd(job, attempt);
@@ -321,12 +321,9 @@ export class PoolRun {
     stderr.discard();
   }
 
-  async #keepFailed({ seq, returns }: Job, { files, end }: Attempt, session: ElementSession): Promise<void> {
-    const { version, host } = session;
+  async #keepFailed({ seq }: Job, { files }: Attempt): Promise<void> {
     const text = await this.#scratch.keepFailed(seq, files);
     if (text !== undefined) this.#options.tell(`job ${seq} ${text}`);
-    else if (returns.length > 0 && end !== undefined && version > 0 && version < 3)
-      this.#search.tellOnce(`${host} runs an older rserpool, which does not return the files of failed jobs`);
   }
 
   #sceneOf(

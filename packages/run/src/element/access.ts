@@ -24,13 +24,12 @@ export class Access {
     this.#log = log;
   }
 
-  /** @param isOwner the system has said so */
-  async admit(job: JobMessage, challenge: string, isOwner: boolean): Promise<Admission> {
+  async admit(job: JobMessage, challenge: string): Promise<Admission> {
     if (this.rule === 'everybody') return { user: 'anonymous' };
     if (this.rule !== 'owner') return this.rule.admit(job, challenge);
     const given = Buffer.from(job.proof ?? '');
     const expected = Buffer.from(ownerProof(this.#ownerKey, challenge, job.text));
-    const isProven = isOwner || (given.length === expected.length && timingSafeEqual(given, expected));
+    const isProven = given.length === expected.length && timingSafeEqual(given, expected);
     return isProven ? { user: `uid ${process.geteuid?.() ?? ''}` } : { refusal: onlyOwner };
   }
 

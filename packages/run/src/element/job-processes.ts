@@ -40,7 +40,6 @@ interface RunningJob {
   readonly memoryBytes: number;
   /** Not a timer, because those end at 24.8 days. */
   readonly endAtMs: number;
-  readonly killsAtOnce: boolean;
   group?: number;
   /** Set once it has got SIGTERM. */
   killAtMs?: number;
@@ -54,7 +53,7 @@ export interface ProcessEnd extends Pick<JobEnd, 'exitCode' | 'signal' | 'runtim
 
 type ProcessRequest = Pick<
   JobRequest,
-  'command' | 'variables' | 'replacesVariables' | 'timeMs' | 'memoryBytes' | 'killsAtOnce'
+  'command' | 'variables' | 'replacesVariables' | 'timeMs' | 'memoryBytes'
 >;
 
 interface Surroundings {
@@ -115,7 +114,7 @@ export class JobProcesses {
     { folder, signal, stdin = '/dev/null', onOutput, tell = () => undefined }: Surroundings,
     reportPath: string,
   ): Promise<ProcessEnd> {
-    const { command, timeMs = Infinity, memoryBytes = Infinity, killsAtOnce = false } = request;
+    const { command, timeMs = Infinity, memoryBytes = Infinity } = request;
     const mark = `${this.#mark}.${++this.#count}`;
     const inherits = request.replacesVariables !== true;
     const variables = {
@@ -127,7 +126,7 @@ export class JobProcesses {
     if ([command, folder, ...Object.entries(variables).flat()].some((text) => text.includes('\0')))
       throw new Error('no command or variable can contain a NUL byte');
     const startedAtMs = performance.now();
-    const job: RunningJob = { mark, memoryBytes, endAtMs: startedAtMs + timeMs, killsAtOnce };
+    const job: RunningJob = { mark, memoryBytes, endAtMs: startedAtMs + timeMs };
     const stop = (): void => this.#stop(job);
     this.#jobs.set(mark, job);
     this.#timer ??= setInterval(() => this.#watch(), watchIntervalMs);
@@ -193,8 +192,7 @@ export class JobProcesses {
       if (hasWorked || hasOutput()) work = { atMs: nowMs, ticks };
       if (job.killAtMs !== undefined) {
         if (nowMs > job.killAtMs + graceMs) return unfinished; // it hangs in the kernel, or is not ours to kill
-      } else if (job.killsAtOnce) this.#stop(job);
-      else if (!hasSucceeded) {
+      } else if (!hasSucceeded) {
         if (nowMs > sinceMs + graceMs) this.#stop(job); // time enough for `2> >(tee log)` to pass the error on
       } else if (nowMs > work.atMs + idleMs && !isActive) {
         unfinished = await writtenFilesOf(pids);
@@ -218,8 +216,8 @@ export class JobProcesses {
 
   #stop(job: RunningJob): void {
     if (job.killAtMs !== undefined) return;
-    job.killAtMs = performance.now() + (job.killsAtOnce ? 0 : graceMs);
-    signalJob(job, this.#processesOf(job), job.killsAtOnce ? 'SIGKILL' : 'SIGTERM');
+    job.killAtMs = performance.now() + graceMs;
+    signalJob(job, this.#processesOf(job), 'SIGTERM');
     this.#tellKeeper();
   }
 

@@ -9,6 +9,7 @@ import {
   formatVersion,
   jobRequestSchema,
   maxKeepMs,
+  outdatedText,
   parseText,
   userMessage,
 } from '../conversation.ts';
@@ -21,7 +22,6 @@ import { runPackage } from '../rsplib/work-package.ts';
 import type { Access } from './access.ts';
 import { Crowded } from './job-runner.ts';
 import type { JobRunner } from './job-runner.ts';
-import type { OwnerDoor } from './owner-door.ts';
 import { hasProcessTable } from './process-table.ts';
 import { fromHome, type ScratchSpace } from './scratch-space.ts';
 
@@ -33,8 +33,6 @@ export interface JobWorkshop {
   readonly runner: JobRunner;
   readonly slots: FairSlots;
   readonly access: Access;
-  /** Only where users of version 1 can come. */
-  readonly door?: OwnerDoor;
   readonly log: Log;
   /** The number of taken slots may have changed. */
   readonly reportLoad: () => void;
@@ -44,19 +42,16 @@ export interface JobWorkshop {
 const aliveIntervalMs = 2_000;
 /** A user that has a slot, but sends no job for this time, loses it. */
 const idleTimeoutMs = 60_000;
-/** A user that sends no claim within this time is treated as one of version 1. */
-const claimWithinMs = 500;
-/** Those wait only so long for a slot, because they try no other element meanwhile. */
-const version1WaitMs = 1_000;
+/** A user that sends no claim within this time is asked for its version. */
+const claimWithinMs = 2_000;
 
 /** The element's side of a session: gets slots, and runs one job after the other. Steps return false when the session is over. */
 export class JobSession {
   readonly #session: ServedSession;
   readonly #workshop: JobWorkshop;
   readonly #conversation: Conversation<UserMessage>;
-  /** Users of version 1 do not name their run, and count as one. */
+  /** Users of RSPLIB do not name their run, and count as one. */
   #claim: Claim = { run: '', slots: 1 };
-  #version = 1;
   /** Never empty: a signature for an element without a challenge must be of no use here. */
   #challenge = randomUUID();
   /** The next message, if somebody has begun to wait for it. */
@@ -64,7 +59,6 @@ export class JobSession {
   #alive: NodeJS.Timeout | undefined;
   /** Set once the session is released, and waits for its user to close it. */
   #closing: NodeJS.Timeout | undefined;
-  #isOwner = false;
   #hasTaken = false;
   #isWorking = false;
   #isLeaving = false;
@@ -99,22 +93,22 @@ export class JobSession {
   }
 
   async #open(): Promise<boolean> {
-    const { access, slots, door, host } = this.#workshop;
+    const { access, slots, host } = this.#workshop;
     if (access.rule !== 'owner' && slots.take(this.#claim)) {
       await greet(this.#conversation, access.rule === 'everybody' ? 'ready' : 'signed', host);
       return access.rule === 'everybody' || this.#sendReady();
     }
     await greet(this.#conversation, 'claim', host);
-    if ((await Promise.race([this.#peek(), sleep(claimWithinMs)])) !== undefined) return true;
-    if (access.rule === 'owner' && door !== undefined) {
-      const who = await door.identify(this.#session);
-      if (who === 'sent') return false;
-      if (who === 'other') return this.#sendReady(); // to hear why its job is refused
-      this.#isOwner = true;
-    }
-    const turn = await Promise.race([this.#awaitTurn(), sleep(version1WaitMs)]);
-    if (turn === undefined) return this.#reject();
-    return turn === 'message' || this.#sendReady();
+    const first = await Promise.race([this.#peek(), sleep(claimWithinMs)]);
+    return first !== undefined || this.#rejectSilentUser();
+  }
+
+  /** A user of version 1 never claims, and listens to a refusal only after it has sent a job. Any other was just slow, and asks again. */
+  async #rejectSilentUser(): Promise<false> {
+    await this.#sendReady();
+    const received = await Promise.race([this.#peek(), sleep(claimWithinMs)]);
+    const version = received?.kind === 'control' ? received.message.version : formatVersion;
+    return version < formatVersion ? this.#refuseVersion(version) : this.#reject();
   }
 
   async #answer(): Promise<boolean> {
@@ -126,7 +120,7 @@ export class JobSession {
     if (received.kind === 'rsplib') return this.#runPackage(received.message);
     if (received.kind !== 'control') throw new ConversationEnd(`expected a job, got ${received.kind}`);
     const { message } = received;
-    this.#version = message.version;
+    if (message.version < formatVersion) return this.#refuseVersion(message.version);
     return message.type === 'claim' ? this.#claimSlots(message) : this.#takeJob(message);
   }
 
@@ -154,7 +148,7 @@ export class JobSession {
     const { access, slots } = this.#workshop;
     this.#isWorking = true;
     const request = parseText(jobRequestSchema, job.text);
-    const admission = await access.admit(job, this.#challenge, this.#isOwner);
+    const admission = await access.admit(job, this.#challenge);
     if ('refusal' in admission) return this.#refuse(admission.refusal);
     if (!slots.holds(this.#claim)) return this.#reject();
     const obstacle = await this.#obstacleTo(request);
@@ -180,12 +174,14 @@ export class JobSession {
     if (this.#closing !== undefined) return;
     this.#workshop.slots.release(this.#claim);
     this.#workshop.reportLoad();
-    const waits = this.#hasTaken && this.#version >= 3;
-    this.#closing = setTimeout(() => this.#session.close(), waits ? maxKeepMs : 0);
-    if (waits) this.#conversation.sendControl({ type: 'released' }).catch(() => undefined); // the session is over
+    this.#closing = setTimeout(() => this.#session.close(), this.#hasTaken ? maxKeepMs : 0);
+    if (this.#hasTaken) this.#conversation.sendControl({ type: 'released' }).catch(() => undefined); // the session is over
   }
 
-  async #obstacleTo({ memoryBytes, workdir, replacesVariables }: JobRequest): Promise<string | undefined> {
+  async #obstacleTo(request: JobRequest): Promise<string | undefined> {
+    const { memoryBytes, workdir, replacesVariables, killsAtOnce } = request;
+    if (killsAtOnce === true)
+      return 'it no longer has --compatibility 0.1; remove that option, and finish job logs of 0.1 on machines of 0.8.0';
     if (memoryBytes !== undefined && !hasProcessTable) return 'it can limit memory only on Linux';
     if (workdir === undefined) return undefined;
     workdir.path = fromHome(workdir.path);
@@ -215,7 +211,6 @@ export class JobSession {
       if (thrown instanceof ConversationEnd) throw thrown;
       const jobsThatFit = thrown instanceof Crowded ? thrown.jobsThatFit : undefined;
       scratch.clearCaches(jobsThatFit !== undefined); // they may be damaged, or fill the disk
-      if (this.#version < 2) throw thrown;
       log('warn', 'cannot run a job', { text: messageOf(thrown) });
       await conversation.sendControl({ type: 'broken', reason: messageOf(thrown), jobsThatFit });
       for (;;) await conversation.receive(); // the user reads it once it has sent its files, and leaves
@@ -261,13 +256,17 @@ export class JobSession {
     return this.#reject();
   }
 
+  #refuseVersion(version: number): Promise<false> {
+    return this.#refuse(outdatedText('the client', version));
+  }
+
   #reject(): false {
     this.#session.reject();
     return false;
   }
 
   #tell(text: string): void {
-    if (this.#version >= 2) this.#conversation.sendControl({ type: 'notice', text }).catch(() => undefined); // the session is over
+    this.#conversation.sendControl({ type: 'notice', text }).catch(() => undefined); // the session is over
   }
 
   #peek(): Promise<Received<UserMessage>> {

@@ -6,7 +6,6 @@ import type { FairSlots } from '../jobs/fair-slots.ts';
 import { JobGuard } from '../permit.ts';
 import { JobSession } from './job-session.ts';
 import type { JobWorkshop } from './job-session.ts';
-import { OwnerDoor } from './owner-door.ts';
 import { usableCpus } from './usable-cpus.ts';
 import { newWorkshop, scratchCheck } from './workshop.ts';
 
@@ -64,14 +63,14 @@ export async function serveScripting({
     pool,
     policy,
     timing: { ...timingThatKeeps(maxKeepMs), ...options.timing },
-    cookies: 'plain', // jobs have no state, and the tickets of the door are random
+    cookies: 'plain', // jobs have no state
     healthy: () => hasScratch() && (options.healthy?.() ?? true),
     serve: async (session) => new JobSession(session, await workshop).run(),
   });
   const workshop: Promise<JobWorkshop> = registered.then((element) => {
     element.signal.addEventListener('abort', () => basics.runner.processes.shutdown.leave());
     const reportLoad = loadReporter(element, policy, basics.slots);
-    return { ...basics, reportLoad, door: new OwnerDoor(element, pool) };
+    return { ...basics, reportLoad };
   });
   await workshop;
   return registered;

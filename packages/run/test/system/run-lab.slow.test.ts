@@ -1,4 +1,4 @@
-// `rserpool run` among other accounts, broken machines and processes of the release before.
+// `rserpool run` among other accounts, broken machines and processes of 0.8.0.
 import { execFileSync, spawnSync } from 'node:child_process';
 import {
   chmodSync,
@@ -13,12 +13,12 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { lacks } from '@rserpool/testkit/needs';
-import { builtRelease } from '@rserpool/testkit/releases';
+import { builtRelease, lastRelease } from '@rserpool/testkit/releases';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ExitCode } from '../../../cli/src/exit-code.ts';
 import { CliProcess, type CliProcessOptions, endAll, startRegistrar } from '@rserpool/testkit/cli-process';
 
-const old = { program: (await builtRelease('6cb51ea1')).command };
+const released = { program: (await builtRelease(lastRelease)).command };
 const root = mkdtempSync(join(tmpdir(), 'rserpool-lab-'));
 afterAll(() => rmSync(root, { recursive: true, maxRetries: 5 }));
 afterAll(endAll);
@@ -142,25 +142,26 @@ describe.skipIf(lacks(whyNoMounts))('in a lab', () => {
     ];
     const other = { within: ['setpriv', '--reuid=61002', '--regid=61002', '--clear-groups', ...reads] };
     const job = ['echo', ':::', 'ran'];
-    const allowed = [run('Own', job, old), run('Local', job, other)];
+    const allowed = [run('Own', job, released), run('Local', job, other)];
     for (const client of allowed) expect(await client.end()).toMatchObject({ code: 0, stdout: 'ran' });
-    for (const client of [run('Own', job, other), run('Own', job, { ...other, ...old })]) {
+    for (const client of [run('Own', job, other), run('Own', job, { ...other, ...released })]) {
       expect(await client.end()).toMatchObject({ code: ExitCode.noElement, stdout: '' });
       expect(client.stderr).toContain('--allow-local');
     }
   });
 
-  test('an element of the release before runs what it knows, and refuses the rest', async () => {
-    await serve('Old', [], old);
+  test('an element of 0.8.0 gets blocks, links and variables, and jobs with several slots', async () => {
+    await serve('Released', [], released);
     execFileSync('sh', ['-c', 'mkdir in; echo x >in/file; ln -s file in/link'], { cwd: root });
-    const piped = run('Old', ['--pipe', '--basefile', 'in', 'cat - in/link; echo $V'], after('export V=7'));
+    const piped = run(
+      'Released',
+      ['--pipe', '--basefile', 'in', 'cat - in/link; echo $V'],
+      after('export V=7'),
+    );
     piped.input('a\n');
     piped.endInput();
     expect(await piped.end()).toMatchObject({ code: 0, stdout: 'a\nx\n7' });
-    const shared = run('Old', ['--wd', '.', 'echo', ':::', 'a']);
-    expect(await shared.line('refuses', 'stderr')).toContain('older rserpool, which does not know --wd');
-    await serve('Old', []);
-    expect(await run('Old', ['--cpus', '2', 'echo', ':::', 'a']).end()).toMatchObject({
+    expect(await run('Released', ['--cpus', '2', 'echo', ':::', 'a']).end()).toMatchObject({
       code: 0,
       stdout: 'a',
     });
