@@ -173,8 +173,6 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
     const partnership = this.#partnership;
     if (partnership === undefined) return true;
     const hasLostNothing = await untilHandedOver(partnership, this.#plane.protocol, limitMs);
-    // Release 0.1 takes over when the connection ends.
-    if (partnership.replication.version === 1 && !partnership.isActive()) this.#leavePartner();
     await this.#madeWay;
     return hasLostNothing;
   }
@@ -187,7 +185,7 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
     this.#service.stop();
     this.#plane.protocol.calls.close();
     for (const end of this.#endings) end();
-    this.#leavePartner();
+    this.#closeLink?.();
     await this.#servers.close();
   }
 
@@ -275,12 +273,6 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
       sendBeacon: () => beacon?.send(),
       announce: () => this.#service.announce(),
     };
-  }
-
-  #leavePartner(): void {
-    this.#partnership?.stop();
-    this.#closeLink?.();
-    this.#closeLink = undefined;
   }
 
   async #serve(reason: string, occasion: 'startup' | 'takeover'): Promise<void> {

@@ -1,3 +1,5 @@
+import { silent } from '@rserpool/pool';
+import type { Log } from '@rserpool/pool';
 import * as z from 'zod';
 import { addressText } from './sessions/address.ts';
 import type { Address } from './sessions/address.ts';
@@ -23,9 +25,15 @@ const callsSchema = z.array(
 
 export type ListedCall = z.infer<typeof callsSchema>[number];
 
-/** @returns undefined if no dispatcher answers there */
-export function readStatus(at: Address): Promise<DispatcherStatus | undefined> {
-  return read(at, '/state', statusSchema);
+/** @returns undefined if no dispatcher answers there, or its status lacks something, which is logged */
+export async function readStatus(at: Address, log: Log = silent): Promise<DispatcherStatus | undefined> {
+  const answer = await read(at, '/state', z.looseObject({ role: z.string() }));
+  const status = statusSchema.safeParse(answer).data;
+  if (answer !== undefined && status === undefined)
+    log('error', 'the dispatcher is too old', {
+      text: `${addressText(at)} runs an rserpool older than 0.8.0, whose status cannot be read; upgrade it to 0.8.0 or later`,
+    });
+  return status;
 }
 
 /** @returns undefined if no dispatcher answers there */

@@ -16,7 +16,7 @@ const serverSchema = z.object({
   elementId: z.number(),
   /** One that has left the pool gets no new calls, but keeps those that it has. 'dead' is any health but 'up'. */
   state: z.enum(['works', 'full', 'dead', 'left']),
-  health: z.enum(healthKinds).optional(),
+  health: z.enum(healthKinds),
   /** Calls that nobody has answered yet. */
   ringing: z.number(),
   talking: z.number(),
@@ -24,30 +24,29 @@ const serverSchema = z.object({
   load: z.number().optional(),
 });
 
-/** What is optional is missing in the status of release 0.1. */
 export const statusSchema = z.object({
   /** Only the active one takes calls. */
   role: z.enum(roles),
-  /** Why it cannot take calls, such as a missing interface. Its role is 'starting' then. Missing before release 0.6. */
+  /** Why it cannot take calls, such as a missing interface. Its role is 'starting' then. */
   obstacle: z.string().optional(),
   /** Missing without a second dispatcher. */
   partner: z.object({ state: z.enum([...roles, 'absent']), version: z.number().optional() }).optional(),
   /** Whether the standby, this one or the other, could take over without losing a call. */
-  isStandbyReady: z.boolean().optional(),
-  /** The `host:port` at which it serves. Missing before release 0.7. */
-  address: z.string().optional(),
+  isStandbyReady: z.boolean(),
+  /** The `host:port` at which it serves. */
+  address: z.string(),
   pool: z.string(),
   /** The part of the time in which it is busy. */
   load: z.number(),
   servers: z.array(serverSchema).readonly(),
   /** Streams of all calls, such as their audio. */
   streams: z.number(),
-  registrations: z.number().optional(),
-  /** By `host:port`, also of servers that have left the pool. Missing before release 0.3. */
-  registrationsByServer: counts.optional(),
-  subscriptions: z.number().optional(),
-  /** Answered calls whose phone has gone. They are not among those of `servers`. Missing before release 0.5. */
-  abandonedCalls: z.number().optional(),
+  registrations: z.number(),
+  /** By `host:port`, also of servers that have left the pool. */
+  registrationsByServer: counts,
+  subscriptions: z.number(),
+  /** Answered calls whose phone has gone. They are not among those of `servers`. */
+  abandonedCalls: z.number(),
   /** Since the start, by reason: calls that were refused, messages that went no further, and calls that have ended. */
   refused: z.object({
     'no-server': z.number(),
@@ -55,8 +54,8 @@ export const statusSchema = z.object({
     overload: z.number(),
     'no-port': z.number(),
   }),
-  dropped: counts.optional(),
-  ended: counts.optional(),
+  dropped: counts,
+  ended: counts,
 });
 
 /** What a dispatcher does, for those who operate it. */

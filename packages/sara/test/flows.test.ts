@@ -187,7 +187,7 @@ test.each([undefined, 'tls'] as const)(
   },
 );
 
-test('only the first hop says ob, and release 0.2 can read the Path', () => {
+test('only the first hop says ob, and the Path names the flow', () => {
   const scene = new ConnectedScene();
   const flow = scene.connect(outside);
   expect(register(scene, flow).headers).toBe(
@@ -196,7 +196,7 @@ test('only the first hop says ob, and release 0.2 can read the Path', () => {
   expect(register(scene, phone, phone, 'Via: SIP/2.0/UDP 10.0.1.8\n').headers).not.toContain(';ob');
 });
 
-test('a Path of release 0.2 leads to the connection with its address, but never to a NAT', () => {
+test('a stored Path without a flow leads to the connection with its address, but never to a NAT', () => {
   const scene = new ConnectedScene();
   const way = (user: string, uri: string) => ({
     from: one,

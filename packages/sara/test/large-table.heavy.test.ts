@@ -133,7 +133,17 @@ function side(clock: VirtualClock, role: 'active' | 'standby') {
   const tell = (other: Replication): void => {
     const { list, copied } = replication;
     for (const message of sent.splice(0)) other.onMessage(message);
-    other.onAlive({ type: 'alive', id: 1, role, epoch: 1, version: 2, list, copied });
+    other.onAlive({
+      type: 'alive',
+      id: 1,
+      role,
+      epoch: 1,
+      version: 2,
+      list,
+      copied,
+      isListening: false,
+      takeoverMs: 300,
+    });
   };
   return { host, visits, calls, sent, replication, tell };
 }

@@ -7,6 +7,9 @@ import { servers } from './signalling.ts';
 import { noEvents } from './test-host.ts';
 import { addresses, at, call, Pair } from './virtual-pair.ts';
 
+/** The rest of a heartbeat. */
+const said = { version: 2, list: -1, copied: 0, isListening: false, takeoverMs: 300 };
+
 test('of two that start together, one serves, and the other has its calls when it takes over', async () => {
   const pair = new Pair(1);
   const [first, second] = pair.halves;
@@ -134,11 +137,11 @@ test('whoever served last takes over first, since it knows the calls', () => {
   const none = new CallTable(new VirtualHost(clock, 'calls'), noEvents);
   const events = { onActive: onRole, onStandby: onRole, send: () => undefined };
   const partnership = new Partnership(new VirtualHost(clock, 'one'), { id: 1 }, none, events);
-  partnership.onMessage({ type: 'alive', id: 2, role: 'active', epoch: 1 });
-  for (const type of ['list', 'listed'] as const) partnership.onMessage({ type });
+  partnership.onMessage({ type: 'alive', id: 2, role: 'active', epoch: 1, ...said });
+  for (const type of ['list', 'listed'] as const) partnership.onMessage({ type, list: 1 });
   for (let heard = 0; heard < 20; heard++) {
     clock.runFor(50);
-    partnership.onMessage({ type: 'alive', id: 2, role: 'standby', epoch: 2 });
+    partnership.onMessage({ type: 'alive', id: 2, role: 'standby', epoch: 2, ...said });
   }
   expect(reasons).toEqual([]);
   clock.runFor(400);
@@ -232,10 +235,7 @@ test.each([
   },
 );
 
-test.each([
-  [{}, ['list', 'call', 'listed']],
-  [{ version: 9 }, ['list', 'call', 'call', 'listed', 'packets']],
-])('a partner that says %j gets only what both understand', (said, types) => {
+test('a partner gets calls only after its heartbeat, which may name a higher version', () => {
   const host = new VirtualHost(new VirtualClock(1), 'one');
   const calls = new CallTable(host, noEvents);
   const sent: string[] = [];
@@ -247,9 +247,12 @@ test.each([
   );
   for (const leg of [0, 1]) calls.put({ ...call('spiral'), leg });
   calls.countMedia('spiral', 'client', 1);
-  replication.onAlive({ type: 'alive', id: 2, role: 'starting', epoch: 0, ...said });
+  replication.sendList();
   replication.sendPackets();
-  expect(sent).toEqual(types);
+  expect(sent).toEqual([]);
+  replication.onAlive({ type: 'alive', id: 2, role: 'starting', epoch: 0, ...said, version: 9 });
+  replication.sendPackets();
+  expect(sent).toEqual(['list', 'call', 'call', 'listed', 'packets']);
 });
 
 test.each([

@@ -165,7 +165,7 @@ test('a viewer that waits for the answer to PLAY is reset at once', () => {
   expect(standby.resets).toEqual([[1]]);
 });
 
-test('the standby forgets a session that has ended, or that an older release has sent back', () => {
+test('the standby forgets a session that has ended, or that comes back without its timeout', () => {
   const active = keeping();
   const standby = active.withStandby();
   const [ending, other] = [active.connect(1), active.connect(2)];

@@ -85,16 +85,16 @@ export function dispatcherMetrics(read: () => DispatcherStatus): Registry {
     [{}, role === 'active' ? 1 : 0],
   ]);
   add('standby_ready', '1 if a standby could take over without losing a call', [], ({ isStandbyReady }) => [
-    [{}, isStandbyReady === true ? 1 : 0],
+    [{}, isStandbyReady ? 1 : 0],
   ]);
   add(
     'partner_connected',
     '1 if this dispatcher hears the other one of its pair; missing without a partner',
     ['address'],
-    ({ partner, address = '' }) =>
+    ({ partner, address }) =>
       partner === undefined ? [] : [[{ address }, partner.state === 'absent' ? 0 : 1]],
   );
-  add('registrations', 'Contacts that are registered through the dispatcher', [], ({ registrations = 0 }) => [
+  add('registrations', 'Contacts that are registered through the dispatcher', [], ({ registrations }) => [
     [{}, registrations],
   ]);
   add('load', 'The part of the time in which the dispatcher is busy', [], ({ load }) => [[{}, load]]);
@@ -141,8 +141,7 @@ function addCounters(registry: Registry, read: () => DispatcherStatus): void {
       registers: [registry],
       collect(): void {
         this.reset(); // the dispatcher keeps the count, and this copies it
-        for (const [reason, count] of Object.entries<number>(read()[field] ?? {}))
-          this.inc({ reason }, count);
+        for (const [reason, count] of Object.entries<number>(read()[field])) this.inc({ reason }, count);
       },
     });
 }

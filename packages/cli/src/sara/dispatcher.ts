@@ -97,7 +97,7 @@ export const dispatcherCommand = defineCommand({
 });
 
 function failedHandover({ calls, status }: SaraDispatcher): CommandError {
-  const { registrations = 0, subscriptions = 0, partner } = status;
+  const { registrations, subscriptions, partner } = status;
   const why = partner?.state === 'absent' ? 'does not answer' : 'has not taken all of them';
   const sessions = `calls: ${calls.length}, registrations: ${registrations}, subscriptions: ${subscriptions}`;
   return new CommandError(ExitCode.failure, `sessions are lost: the other dispatcher ${why}; ${sessions}`);

@@ -135,10 +135,11 @@ export const nodeCommand = defineCommand({
     await element.deregister();
     const server = element.address.replace(/^\w+:\/\//, '');
     const limitMs = dispatchers.length === 0 ? 0 : values.drainLimit;
-    const { calls = 0, registrations = 0 } = await untilDrained(server, dispatchers, limitMs, (remaining) => {
+    const onChange = (remaining: Remaining): void => {
       if (json) output.json({ event: 'draining', ...remaining });
       else output.line(drainText(remaining));
-    });
+    };
+    const { calls = 0, registrations = 0 } = await untilDrained(server, dispatchers, limitMs, onChange, log);
     endReports?.();
     if (calls > 0) log('warn', 'calls still go on at the server after --drain-limit', { calls });
     if (registrations === 0) return ExitCode.ok;

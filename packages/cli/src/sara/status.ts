@@ -40,12 +40,12 @@ export const saraStatusCommand = defineCommand({
     ['sara status', 'ask the dispatcher on this machine'],
     ['sara status 10.2.0.2 10.2.0.3 --watch', 'see which of two dispatchers takes the calls'],
   ],
-  async run({ output, interruption }, { calls, ended, watch, json }, operands) {
+  async run({ output, log, interruption }, { calls, ended, watch, json }, operands) {
     const { signal } = interruption;
     const addresses =
       operands.length === 0 ? [defaultHttp] : operands.map((at) => parseHttpAddress(at, 'sara status'));
     for (;;) {
-      const states = await Promise.all(addresses.map(readStatus));
+      const states = await Promise.all(addresses.map((at) => readStatus(at, log)));
       const lists = calls ? await Promise.all(addresses.map(readCalls)) : [];
       const records = ended ? await Promise.all(addresses.map(readRecords)) : [];
       if (watch && !json && process.stdout.isTTY) output.line('\u001b[H\u001b[2J');
@@ -78,9 +78,9 @@ function show(
     refused,
     partner,
     isStandbyReady,
-    abandonedCalls = 0,
-    dropped = {},
-    registrationsByServer = {},
+    abandonedCalls,
+    dropped,
+    registrationsByServer,
   }: DispatcherStatus,
   calls: readonly ListedCall[] | undefined,
 ): void {
@@ -94,7 +94,7 @@ function show(
   if (obstacle !== undefined) output.line(`it cannot take calls: ${obstacle}`);
   if (partner !== undefined)
     output.line(
-      isStandbyReady === true
+      isStandbyReady
         ? 'the standby is ready'
         : `no standby is ready: the other dispatcher is ${partner.state}`,
     );
@@ -109,7 +109,7 @@ function show(
       output.line(`refused ${count} calls since its start, because ${refusalTexts[reason] ?? reason}`);
   output.table(
     ['SERVER', 'ID', 'STATE', 'TALKING', 'RINGING', 'LOAD'],
-    servers.map(({ elementId, state, health = state, talking, ringing: rings, load, ...place }) => [
+    servers.map(({ elementId, state, health, talking, ringing: rings, load, ...place }) => [
       ...[
         hostAndPortText(place),
         idText(elementId),

@@ -29,7 +29,7 @@ export async function reportLoad(
   }
 }
 
-/** What still needs a server. Undefined: no dispatcher says; those before release 0.3 do not count a server's registrations. */
+/** What still needs a server. Undefined: no dispatcher says. */
 export interface Remaining {
   readonly calls: number | undefined;
   readonly registrations: number | undefined;
@@ -45,12 +45,13 @@ export async function untilDrained(
   dispatchers: readonly Address[],
   limitMs: number,
   onChange: (remaining: Remaining) => void,
+  log: Log,
 ): Promise<Remaining> {
   const endMs = performance.now() + limitMs;
   let known: Remaining | undefined;
   while (performance.now() < endMs && (known?.calls !== 0 || (known.registrations ?? 0) > 0)) {
     await sleep(askIntervalMs); // first, since a dispatcher may have chosen this server a moment ago
-    const remaining = remainingAt(server, await Promise.all(dispatchers.map(readStatus)));
+    const remaining = remainingAt(server, await Promise.all(dispatchers.map((at) => readStatus(at, log))));
     if (!isDeepStrictEqual(remaining, known)) onChange(remaining);
     known = remaining;
   }
@@ -60,17 +61,13 @@ export async function untilDrained(
 function remainingAt(server: string, states: readonly (DispatcherStatus | undefined)[]): Remaining {
   // A standby that is still copying knows too little.
   const informed = states.flatMap((state) =>
-    state !== undefined && (state.role === 'active' || state.isStandbyReady !== false) ? state : [],
+    state !== undefined && (state.role === 'active' || state.isStandbyReady) ? state : [],
   );
   const most = (counts: readonly number[]): number | undefined =>
     counts.length === 0 ? undefined : Math.max(...counts);
   return {
     calls: most(informed.map((state) => callsAt(server, state))),
-    registrations: most(
-      informed.flatMap(({ registrationsByServer: counts }) =>
-        counts === undefined ? [] : (counts[server] ?? 0),
-      ),
-    ),
+    registrations: most(informed.map(({ registrationsByServer }) => registrationsByServer[server] ?? 0)),
   };
 }
 

@@ -1,4 +1,4 @@
-// A second way to the active dispatcher: a datagram to the virtual IP. It is a SIP OPTIONS, which releases before 0.7 answer too.
+// A second way to the active dispatcher: a datagram to the virtual IP. It is a SIP OPTIONS.
 import { randomUUID } from 'node:crypto';
 import type { Socket } from 'node:dgram';
 import { openLine } from '../availability/probe-lines.ts';

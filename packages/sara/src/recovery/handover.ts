@@ -1,13 +1,10 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { Protocol } from '../sessions/protocol.ts';
-import { fitsVersion1 } from './partner-messages.ts';
 import type { Partnership } from './partnership.ts';
 
 const lookAgainMs = 20;
 /** A successor has opened its ports by then, or has given up. */
 const successorLimitMs = 3_000;
-/** Releases before 0.3 do not say when they listen. */
-const olderSuccessorMs = 300;
 
 /**
  * Waits until the partner serves, with all sessions. Until it is ready for that, this one serves on.
@@ -30,7 +27,7 @@ export async function untilHandedOver(
     if (isReplaced(partnership) && partnership.replication.isInStep) return true;
     if (!partnership.isActive() && partnership.isSplit) return true; // its copy is outdated
     const isReady = partnership.isActive() && partnership.isStandbyReady;
-    const { copied, version } = partnership.replication;
+    const { copied } = partnership.replication;
     if (partnership.isActive() && !hasTried && (isReady || copied > lastCopied)) {
       if (host.nowMs() > ringingEndMs && !isReady) tell('serves on, since the standby is still copying');
       endMs = host.nowMs() + limitMs;
@@ -41,10 +38,6 @@ export async function untilHandedOver(
     else if (isReady) {
       await endRinging(protocol);
       const hasStopped = partnership.handOver('this dispatcher ends', { isEnding: true });
-      if (hasStopped && version === 1) {
-        await sleep(lookAgainMs); // it takes over when the connection ends
-        return fitsRelease01(protocol);
-      }
       if (hasStopped && !hasTried) endMs = Math.max(endMs, host.nowMs() + successorLimitMs);
       hasTried ||= hasStopped;
     } else if (!protocol.hasSessionsToHandOver) return true;
@@ -60,17 +53,12 @@ export async function untilSuccessorListens(partnership: Partnership): Promise<v
   for (;;) {
     await sleep(lookAgainMs);
     const { isPartnerListening, role } = partnership;
-    const limitMs = isPartnerListening === undefined ? olderSuccessorMs : successorLimitMs;
-    if (isPartnerListening === true || role === 'active' || performance.now() - startMs >= limitMs) return;
+    if (isPartnerListening || role === 'active' || performance.now() - startMs >= successorLimitMs) return;
   }
 }
 
 function isReplaced(partnership: Partnership): boolean {
-  return (
-    !partnership.isActive() &&
-    partnership.partner.state === 'active' &&
-    partnership.isPartnerListening !== false
-  );
+  return !partnership.isActive() && partnership.partner.state === 'active' && partnership.isPartnerListening;
 }
 
 /** Nobody could answer these calls once their connections have ended. */
@@ -82,12 +70,6 @@ async function endRinging(protocol: Protocol): Promise<void> {
   });
   for (const call of ringing) protocol.endRinging?.(call);
   await nextTurn(); // both sides have been told
-}
-
-function fitsRelease01({ calls, host }: Protocol): boolean {
-  const lost = calls.counts.total('registration') + calls.live().filter((call) => !fitsVersion1(call)).length;
-  if (lost > 0) host.log('error', 'release 0.1 takes no registrations, outgoing calls or TLS', { lost });
-  return lost === 0;
 }
 
 function onceEach(tell: (text: string) => void): (text: string) => void {

@@ -1,13 +1,10 @@
 import * as z from 'zod';
 import { isSecure, isWebSocket } from '../sessions/address.ts';
 import type { SipAddress } from '../sessions/address.ts';
-import { callKey, callerOf, endReasons, presences, sides } from '../sessions/call.ts';
+import { endReasons, presences, sides } from '../sessions/call.ts';
 import type { Call, SipServer } from '../sessions/call.ts';
-import { retransmissionMs } from '../sessions/call-table.ts';
-import { firstRequestOf } from '../sessions/sip/call-state.ts';
-import { kindFor } from '../sessions/sip/legs.ts';
 
-/** Of the format, see docs/reference/formats/sara.md. Each side sends only what the lower of both versions has. */
+/** Of the format, see docs/reference/formats/sara.md. A partner with a higher one sends only what this one has. */
 export const replicationVersion = 2;
 
 export const roles = ['starting', 'standby', 'active'] as const;
@@ -100,59 +97,48 @@ const call: z.ZodType<Call> = z.object({
   endReason: z.enum(endReasons).exactOptional(),
 } satisfies Record<keyof Call, unknown>);
 
-/** Fields that it does not know are ignored, as they were by version 1. */
+/** What the heartbeat of every version has: enough to agree on who serves. The highest epoch is that of the latest takeover. */
+export const heartbeats = z.object({
+  type: z.literal('alive'),
+  id: z.number(),
+  role: z.enum(roles),
+  epoch: z.number(),
+});
+export type Heartbeat = z.infer<typeof heartbeats>;
+
+/** Fields that it does not know are ignored. */
 export const partnerMessages = z.discriminatedUnion('type', [
-  // Sent all the time. The highest epoch is that of the latest takeover. `list` is the one that it has last sent or got; 0 while it gets one.
-  z.object({
-    type: z.literal('alive'),
-    id: z.number(),
-    role: z.enum(roles),
-    epoch: z.number(),
-    version: maybeNumber,
-    list: maybeNumber,
-    // Since release 0.3: how many calls it has got of the list that is coming, and whether all its ports are open.
-    copied: maybeNumber,
-    isListening: z.boolean().exactOptional(),
-    takeoverMs: maybeNumber, // since release 0.4
+  // Sent all the time, and first on each connection.
+  heartbeats.extend({
+    version: z.number().min(replicationVersion),
+    // The list that it has last sent or got; 0 while it gets one.
+    list: z.number(),
+    // How many calls it has got of the list that is coming.
+    copied: z.number(),
+    // Whether it serves with all its ports open.
+    isListening: z.boolean(),
+    takeoverMs: z.number(),
   }),
   // All calls follow, then 'listed'.
-  z.object({ type: z.literal('list'), list: maybeNumber }),
-  z.object({ type: z.literal('listed'), list: maybeNumber }),
+  z.object({ type: z.literal('list'), list: z.number() }),
+  z.object({ type: z.literal('listed'), list: z.number() }),
   z.object({ type: z.literal('call'), call }),
   z.object({ type: z.literal('gone'), id: z.string() }),
-  // The others are of version 2. The standby knows more of this call than the active one.
+  // The standby knows more of this call than the active one.
   z.object({ type: z.literal('missed'), call }),
   z.object({ type: z.literal('packets'), counts: list(z.tuple([z.string(), z.number(), z.number()])) }),
   z.object({ type: z.literal('servers'), pool: list(server), reached: list(z.number()) }),
-  // The sender has stopped to serve, and has sent all that it knows. Since release 0.7, it says whether its process is about to end.
+  // The sender has stopped to serve, and has sent all that it knows. It says whether its process is about to end.
   z.object({ type: z.literal('handover'), isEnding: z.boolean().exactOptional() }),
 ]);
 
 /** What one dispatcher tells the other. */
 export type PartnerMessage = z.infer<typeof partnerMessages>;
 
-/** Releases before 0.4 refuse an unknown transport. To them, a WebSocket is the connection beneath it. */
+/** In the format, a WebSocket has the transport beneath it, and its own in `webSocket`. */
 export function textOf(message: PartnerMessage): string {
   if (!('call' in message) || !isWebSocket(message.call.client)) return JSON.stringify(message);
   const peer = message.call.client;
   const client = { ...peer, transport: isSecure(peer) ? 'tls' : 'tcp', webSocket: peer.transport };
   return JSON.stringify({ ...message, call: { ...message.call, client } });
-}
-
-/** Version 1 has one session for each Call-ID, which a client has begun over UDP or TCP. */
-export function fitsVersion1(session: Call): boolean {
-  return (
-    callKey(session) === session.id &&
-    callerOf(session) === 'client' &&
-    session.kind !== 'registration' &&
-    session.kind !== 'request' &&
-    (session.client.transport ?? 'tcp') === 'tcp'
-  );
-}
-
-/** A session as version 2 keeps it. Version 1 took every request for a call. */
-export function fromVersion1(session: Call): Call {
-  const kind = session.request.length === 0 ? undefined : kindFor(firstRequestOf(session).method);
-  if (kind === undefined) return session;
-  return { ...session, kind, keptMs: session.state === 'established' ? 3_600_000 : retransmissionMs };
 }

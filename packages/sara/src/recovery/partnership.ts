@@ -6,7 +6,7 @@ import type { AddressState } from '../sessions/protocol.ts';
 import { AddressClaim, contestMs } from './address-claim.ts';
 import type { Separation } from './address-claim.ts';
 import { replicationVersion } from './partner-messages.ts';
-import type { PartnerMessage, Role } from './partner-messages.ts';
+import type { Heartbeat, PartnerMessage, Role } from './partner-messages.ts';
 import { Replication } from './replication.ts';
 import type { PartnershipEvents, ProbeResult } from './partnership-events.ts';
 import { defaultTakeoverMs, type Times, timesFor } from './takeover-times.ts';
@@ -21,7 +21,7 @@ export interface PartnershipOptions {
 /** What one dispatcher knows of the other. */
 export interface PartnerStatus {
   readonly state: Role | 'absent';
-  /** Of the replication format that both speak. */
+  /** Of the replication format that both speak; undefined if the partner is too old for it. */
   readonly version?: number | undefined;
 }
 
@@ -54,13 +54,13 @@ const noAnswer = 'the other dispatcher does not answer';
  * Silence on their connection is no proof of death: the standby then probes the virtual IP, and waits for as long as that is answered, or
  * beacons come. If those ways are cut too, both serve, and {@link AddressClaim} decides who gets the traffic.
  *
- * One that cannot serve, as without its network interface, is 'starting' until it can. So its partner, of any release, takes over
+ * One that cannot serve, as without its network interface, is 'starting' until it can. So its partner takes over
  * from it, and neither hands over to it nor counts it as a standby.
  */
 export class Partnership {
   readonly replication: Replication;
-  /** Whether the partner serves with all its ports open; undefined for releases before 0.3, which do not say. */
-  isPartnerListening: boolean | undefined;
+  /** Whether the partner serves with all its ports open. */
+  isPartnerListening = false;
   /** Whether the partner has handed over because its process is about to end. */
   isPartnerEnding = false;
   /** False until it first leaves serving to its partner. */
@@ -133,7 +133,7 @@ export class Partnership {
   get partner(): PartnerStatus {
     const isHeard = this.#host.nowMs() - this.#toldAtMs < this.#times.cutOffMs;
     return isHeard && this.#partnerRole !== undefined
-      ? { state: this.#partnerRole, version: this.replication.version }
+      ? { state: this.#partnerRole, version: this.replication.isAgreed ? replicationVersion : undefined }
       : { state: 'absent' };
   }
 
@@ -263,7 +263,8 @@ export class Partnership {
     if (this.#isStopped) return;
     this.#checkSleep();
     // The next one may be another release.
-    this.#partnerRole = this.replication.version = undefined;
+    this.#partnerRole = undefined;
+    this.replication.isAgreed = false;
     this.#reachedByPartner = [];
     this.isPartnerEnding = false;
     const { takeoverMs } = this.#times;
@@ -294,7 +295,7 @@ export class Partnership {
     this.replication.sendPackets(true);
     this.#follow(reason, true);
     this.#heardAtMs += this.#times.startMs; // the partner has much to open now
-    this.replication.sendExtended({ type: 'handover', isEnding });
+    this.replication.send({ type: 'handover', isEnding });
     return true;
   }
 
@@ -309,7 +310,7 @@ export class Partnership {
     this.#role = 'starting';
     this.hasYielded = true;
     if (wasActive) this.#events.onStandby(obstacle);
-    if (handsOver) this.replication.sendExtended({ type: 'handover' });
+    if (handsOver) this.replication.send({ type: 'handover' });
     this.#tell();
   }
 
@@ -338,24 +339,30 @@ export class Partnership {
     if (nowMs - this.#worseSinceMs >= worseMs) this.handOver('the other dispatcher reaches more servers');
   }
 
+  /** A partner that is too old gets no calls and no handover. The two still agree on who serves, since both would otherwise. */
+  onOutdatedHeartbeat(heartbeat: Heartbeat): void {
+    if (this.#isStopped) return;
+    this.#onHeard(heartbeat.role === 'active');
+    this.#hasAllCalls =
+      this.replication.isAgreed =
+      this.replication.isInStep =
+      this.isPartnerListening =
+        false;
+    this.#onHeartbeat(heartbeat, defaultTakeoverMs);
+  }
+
   onMessage(message: PartnerMessage): void {
     if (this.#isStopped) return;
-    this.#checkSleep();
-    const isRival = message.type === 'alive' && message.role === 'active';
-    if (isRival || this.#separation !== undefined) this.#claim?.onReunion();
-    this.#fate = 'unknown';
-    this.#hasPartner = true;
-    this.#toldAtMs = this.#host.nowMs();
+    this.#onHeard(message.type === 'alive' && message.role === 'active');
     // Its next 'alive' may wait behind a long list.
     if (message.type === 'call' && this.#partnerRole === 'active') this.#heardAtMs = this.#toldAtMs;
     if (message.type === 'alive') {
-      const { version } = this.replication;
-      this.#partnerRole = message.role;
+      const wasAgreed = this.replication.isAgreed;
       this.isPartnerListening = message.isListening;
-      this.#onAlive(message);
+      this.#onHeartbeat(message, message.takeoverMs);
       this.replication.onAlive(message);
       this.#hasAllCalls ||= this.replication.isInStep;
-      if (version !== this.replication.version) this.#tellServers();
+      if (!wasAgreed) this.#tellServers();
     } else if (message.type === 'servers') {
       this.#reachedByPartner = message.reached;
       this.#events.onServers?.(message.pool);
@@ -387,7 +394,17 @@ export class Partnership {
     if (this.#role === 'standby' && !hasSlept) this.#serve('the other dispatcher has died');
   }
 
-  #onAlive({ id, role, epoch, takeoverMs = defaultTakeoverMs }: PartnerMessage & { type: 'alive' }): void {
+  /** @param isRival the partner says that it serves */
+  #onHeard(isRival: boolean): void {
+    this.#checkSleep();
+    if (isRival || this.#separation !== undefined) this.#claim?.onReunion();
+    this.#fate = 'unknown';
+    this.#hasPartner = true;
+    this.#toldAtMs = this.#host.nowMs();
+  }
+
+  #onHeartbeat({ id, role, epoch }: Heartbeat, takeoverMs: number): void {
+    this.#partnerRole = role;
     // A dispatcher that wakes has to know whether the other one has taken over.
     const commonMs = Math.min(takeoverMs, this.#options.takeoverMs ?? defaultTakeoverMs);
     if (commonMs < this.#times.takeoverMs)
@@ -454,7 +471,7 @@ export class Partnership {
   }
 
   #tellServers(): void {
-    if (this.#servers !== undefined) this.replication.sendExtended(this.#servers);
+    if (this.#servers !== undefined) this.replication.send(this.#servers);
   }
 
   #checkSleep(): void {

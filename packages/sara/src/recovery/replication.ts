@@ -3,22 +3,21 @@ import { callKey, isLiveCall } from '../sessions/call.ts';
 import type { Call } from '../sessions/call.ts';
 import type { CallTable } from '../sessions/call-table.ts';
 import { inSlices, sliceSize } from '../sessions/slices.ts';
-import { fitsVersion1, fromVersion1, replicationVersion } from './partner-messages.ts';
 import type { PartnerMessage } from './partner-messages.ts';
 
 /** Between two slices of a list. Audio goes first. */
 const slicePauseMs = 8;
 /** Calls of a list that may be under way. Changes and heartbeats wait behind them, so a slow standby must not get more. */
 const maxUnconfirmed = 1_000;
-/** A standby that has not begun with a list after this time has missed it. One of version 1, which does not say, has it by then. */
+/** A standby that has not begun with a list after this time has missed it. */
 const listedMs = 1_000;
 /** Calls whose end is remembered for a standby that is away. It may bring older ones back, which then end by their silence. */
 const maxForgotten = 100_000;
 
 /** Keeps the calls equal at both dispatchers. The active one decides, but takes what only the standby knows. */
 export class Replication {
-  /** What both speak; undefined until the partner has said it. */
-  version: number | undefined;
+  /** Whether the partner's heartbeat has shown that it understands this format. Until then, it gets nothing but heartbeats. */
+  isAgreed = false;
   /** Names the list that this one has last sent or got; 0 while it gets one. */
   list = -1;
   /** Whether both had the same list when the partner last spoke. */
@@ -36,8 +35,6 @@ export class Replication {
   #coming: number | undefined;
   /** Counts those that have begun to come. */
   #lists = 0;
-  /** Whether the partner says how many calls it has got. Releases before 0.3 don't. */
-  #isConfirming = false;
   /** Since the standby was last in step. */
   readonly #forgotten = new Set<string>();
 
@@ -53,46 +50,44 @@ export class Replication {
     this.#isActive = isActive;
   }
 
-  /** Sends what version 1 does not have, if the partner understands it. */
-  sendExtended(message: PartnerMessage): void {
-    if ((this.version ?? 1) > 1) this.#send(message);
+  /** Drops the message until the format is agreed. A list follows then. */
+  send(message: PartnerMessage): void {
+    if (this.isAgreed) this.#send(message);
   }
 
   onCall(call: Call): void {
     if (!this.#isActive()) return;
     this.#sent++;
-    if (fitsVersion1(call)) this.#send({ type: 'call', call });
-    else this.sendExtended({ type: 'call', call });
+    this.send({ type: 'call', call });
   }
 
   onCallGone(key: string): void {
     if (!this.#isActive()) return;
-    this.#send({ type: 'gone', id: key });
+    this.send({ type: 'gone', id: key });
     this.#forgotten.add(key);
     if (this.#forgotten.size > maxForgotten)
       this.#forgotten.delete(this.#forgotten.values().next().value ?? key);
   }
 
-  /** Sends all calls, as soon as it knows in which version. */
+  /** Sends all calls, as soon as the format is agreed. */
   sendList(): void {
     this.isInStep = false;
     this.#coming = undefined;
     const list = (this.list = 1 + this.#host.randomUint32());
     this.copied = this.#sent = 0;
-    if (this.version === undefined) return;
+    if (!this.isAgreed) return;
     const calls = liveFirst(this.#calls);
     const hasRoom = (): boolean => this.#sent - this.copied < maxUnconfirmed;
     let pausedAtMs = this.#host.nowMs();
     const sendSlice = (): void => {
       if (this.list !== list || !this.#isActive()) return;
-      if (!this.#isConfirming) this.copied = this.#sent;
       if (hasRoom()) this.#listedAtMs = this.#host.nowMs();
       // A busy process has few turns. With one slice in each, its list would take many minutes.
       const slices = Math.max(1, Math.floor((this.#host.nowMs() - pausedAtMs) / slicePauseMs));
       for (let count = 0; count < slices * sliceSize && hasRoom(); count++) {
         const next = calls.next();
         if (next.done === true) {
-          this.#send({ type: 'listed', list });
+          this.send({ type: 'listed', list });
           return;
         }
         if (next.value === undefined) continue;
@@ -101,7 +96,7 @@ export class Replication {
       pausedAtMs = this.#host.nowMs();
       this.#host.setTimer(slicePauseMs, sendSlice);
     };
-    this.#send({ type: 'list', list });
+    this.send({ type: 'list', list });
     sendSlice();
   }
 
@@ -109,7 +104,7 @@ export class Replication {
   sendPackets(isLast = false): void {
     const counts: [string, number, number][] = [];
     const flush = (): void => {
-      if (counts.length > 0) this.sendExtended({ type: 'packets', counts: counts.splice(0) });
+      if (counts.length > 0) this.send({ type: 'packets', counts: counts.splice(0) });
     };
     const add = (call: Call): void => {
       const { client = 0, server = 0 } = this.#calls.activity(callKey(call))?.packets ?? {};
@@ -121,18 +116,16 @@ export class Replication {
     } else inSlices(this.#host, this.#calls.walkOf('live'), add, flush);
   }
 
-  onAlive({ role, version = 1, list, copied }: PartnerMessage & { type: 'alive' }): void {
-    const common = Math.min(version, replicationVersion);
-    const isNew = this.version !== common;
-    this.version = common;
+  onAlive({ role, list, copied }: PartnerMessage & { type: 'alive' }): void {
+    const isNew = !this.isAgreed;
+    this.isAgreed = true;
     if (!this.#isActive()) {
-      if (role === 'active') this.isInStep = list === undefined ? this.list > 0 : list === this.list;
+      if (role === 'active') this.isInStep = list === this.list;
       return;
     }
-    this.#isConfirming = copied !== undefined;
-    if (list === 0) this.copied = copied ?? this.copied;
+    if (list === 0) this.copied = copied;
     const isDue = role === 'standby' && this.#host.nowMs() - this.#listedAtMs > listedMs;
-    this.isInStep = list === undefined ? isDue : role === 'standby' && list === this.list;
+    this.isInStep = role === 'standby' && list === this.list;
     if (isNew || (isDue && !this.isInStep && list !== 0)) this.sendList();
     if (this.isInStep) this.#forgotten.clear();
   }
@@ -142,14 +135,14 @@ export class Replication {
     if (this.#isActive()) {
       if (message.type === 'missed') this.#onMissed(message.call); // all else is from before a takeover
     } else if (message.type === 'list') {
-      this.#coming = message.list ?? 1;
+      this.#coming = message.list;
       this.#lists++;
       this.copied = 0;
       this.list = 0;
       this.isInStep = false;
     } else if (message.type === 'call') this.#onCopy(message.call);
     else if (message.type === 'gone') calls.remove(message.id);
-    else if (message.type === 'listed') this.#onListed(message.list ?? 1);
+    else if (message.type === 'listed') this.#onListed(message.list);
     else if (message.type === 'packets')
       for (const [key, client, server] of message.counts)
         Object.assign(calls.activity(key)?.packets ?? {}, { client, server });
@@ -158,8 +151,8 @@ export class Replication {
   #onCopy(call: Call): void {
     const key = callKey(call);
     const own = this.#calls.get(key);
-    if (own !== undefined && isLater(own, call)) this.sendExtended({ type: 'missed', call: own });
-    else this.#calls.copy(call.revision === undefined ? fromVersion1(call) : call);
+    if (own !== undefined && isLater(own, call)) this.send({ type: 'missed', call: own });
+    else this.#calls.copy(call);
     const activity = this.#calls.activity(key);
     if (activity !== undefined) activity.listed = this.#lists;
     this.copied++;
@@ -183,8 +176,7 @@ export class Replication {
     const offer = (call: Call): void => {
       const key = callKey(call);
       if (!isLatest() || this.#calls.activity(key)?.listed === lists) return;
-      if (this.version === 1) this.#calls.remove(key);
-      else this.sendExtended({ type: 'missed', call: this.#withTimeLeft(call) });
+      this.send({ type: 'missed', call: this.#withTimeLeft(call) });
     };
     inSlices(this.#host, this.#calls.walk(), offer, () => {
       if (!isLatest()) return;
@@ -202,7 +194,7 @@ export class Replication {
       this.#calls.copy(call);
       this.#calls.onAdopted?.(call);
     } else {
-      this.#send({ type: 'gone', id: key });
+      this.send({ type: 'gone', id: key });
       if (own !== undefined) this.onCall(own);
     }
   }

@@ -1,6 +1,5 @@
 export type Times = Readonly<Record<'takeoverMs' | 'cutOffMs' | 'startMs', number>>;
 
-/** Releases before 0.4 have no other time. */
 export const defaultTakeoverMs = 300;
 
 /** After `cutOffMs` without a word from anybody, a dispatcher is cut off itself. It waits `startMs` for another one at the start. */

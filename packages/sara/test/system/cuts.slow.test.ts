@@ -5,12 +5,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { CliProcess } from '@rserpool/testkit/cli-process';
 import { whyNoNetworks } from '@rserpool/testkit/lan';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
-import { builtRelease } from '@rserpool/testkit/releases';
+import { builtRelease, lastRelease } from '@rserpool/testkit/releases';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, test } from 'vitest';
 import { address, hasAddress, read, Site, stateOf, words } from './site.ts';
 
-const release06 = await builtRelease('8e584990');
+const released = await builtRelease(lastRelease);
 const sip = `--address ${address} --interface eth0`;
 const planes = {
   proxy: `${sip} --media-timeout 6`,
@@ -47,7 +47,7 @@ function cut({ machines }: Site, what: 'connection' | 'ip' | 'everything' | 'not
 
 async function heal(site: Site): Promise<void> {
   cut(site, 'nothing');
-  await until(() => site.machines.every((machine) => stateOf(machine).isStandbyReady === true));
+  await until(() => site.machines.every((machine) => stateOf(machine).isStandbyReady));
   await until(() => site.machines.filter(hasAddress).length === 1);
 }
 
@@ -119,12 +119,12 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft')))('a pair of dispat
   });
 
   test.each([
-    ['active', [release06.command, undefined]],
-    ['standby', [undefined, release06.command]],
-  ])('survives a short cut and a kill with release 0.6 as the %s one', async (role, programs) => {
+    ['active', [released.command, undefined]],
+    ['standby', [undefined, released.command]],
+  ])('survives a short cut and a kill with 0.8.0 as the %s one', async (_role, programs) => {
     const { site, active, standby, goesOn } = await startTalking('proxy', programs);
     cut(site, 'connection');
-    await (role === 'active' ? standby.line('still serves', 'stderr') : standby.event('active'));
+    await standby.line('still serves', 'stderr');
     await heal(site);
     await goesOn();
     await stop(hasAddress(site.machines[0]) ? active : standby, 'SIGKILL');

@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { readStatus } from '@rserpool/sara';
 import { freePorts } from '@rserpool/testkit';
 import { CliProcess, endAll, startRegistrar } from '@rserpool/testkit/cli-process';
-import { builtRelease } from '@rserpool/testkit/releases';
+import { builtRelease, lastRelease } from '@rserpool/testkit/releases';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { parseSip } from '../../src/sessions/sip/sip-message.ts';
@@ -17,8 +17,7 @@ afterEach(endAll);
 
 const host = '127.0.0.1';
 const patiently = { timeout: 30_000 };
-const [release01, release02] = [await builtRelease('6cb51ea1'), await builtRelease('1cb8fd47')];
-const release03 = await builtRelease('2e7a7749');
+const released = await builtRelease(lastRelease);
 
 /** Bytes of a message, with the length that TCP needs. */
 const wire = (text: string): string => text.replace('\n', '\nContent-Length: 0\n').replaceAll('\n', '\r\n');
@@ -158,8 +157,8 @@ test('a drain has its subscribers subscribe again', async () => {
 });
 
 test.each([
-  ['release 0.3 to this one', release03.command, undefined],
-  ['this release to 0.3', undefined, release03.command],
+  ['0.8.0 to this tree', released.command, undefined],
+  ['this tree to 0.8.0', undefined, released.command],
 ])('a subscription, a refusal and an owed BYE go from %s', async (_way, from, to) => {
   const pool = await startPool();
   const { requests, answer, ask } = pool.server;
@@ -192,7 +191,6 @@ test.each([
   settle('busy', '486 Busy Here');
   ask({ ...notice, number: 2 });
   await expect.poll(again.heard, patiently).toMatch(/BYE sip[^]*CSeq: 2 NOTIFY/);
-  if (to !== undefined) return; // release 0.3 does neither of the rest
   expect(again.heard()).toContain('SIP/2.0 486');
   const second = await pool.addServer();
   pool.server.node.kill('SIGTERM');
@@ -201,7 +199,7 @@ test.each([
   await expect.poll(again.heard, patiently).toMatch(/Event: dialog\r\n.*reason=deactivated/);
 });
 
-test("a browser's call goes to release 0.3 and back, and can be hung up", async () => {
+test("a browser's call goes to 0.8.0 and back, and can be hung up", async () => {
   const pool = await startPool();
   const [port] = await freePorts(1);
   const options = `--handover-limit 60s --sip-ws-port ${port} --media-bypass --takeover-after 1`;
@@ -222,18 +220,18 @@ test("a browser's call goes to release 0.3 and back, and can be hung up", async 
     expect((await active.end()).code).toBe(0);
     return standby;
   };
-  const old = await handOver(first, pool.dispatcher(2, '--handover-limit 60s', release03.command));
+  const old = await handOver(first, pool.dispatcher(2, '--handover-limit 60s', released.command));
   expect(first.stderr).toContain('shorter time for a takeover');
   await handOver(old, pool.dispatcher(1, options));
   await say({ method: 'BYE', toTag: 'ben', number: 2 });
 });
 
-test('registrations go from release 0.2 to this one and back, and 0.1 does not lose them in silence', async () => {
+test('registrations go from 0.8.0 to this tree and back', async () => {
   const pool = await startPool();
   const limit = '--handover-limit 60s';
-  let active = await pool.first(limit, release02.command);
+  let active = await pool.first(limit, released.command);
   await (await dial(pool.sip)).ask({}, '200');
-  for (const [id, program] of [[2], [1, release02.command], [2]] as const) {
+  for (const [id, program] of [[2], [1, released.command], [2]] as const) {
     const next = pool.dispatcher(id, limit, program);
     await next.event('standby-ready');
     active.kill('SIGTERM');
@@ -241,11 +239,4 @@ test('registrations go from release 0.2 to this one and back, and 0.1 does not l
     await expect.poll(() => pool.status(id), patiently).toMatchObject({ role: 'active', registrations: 1 });
     active = next;
   }
-  const oldest = pool.dispatcher(1, '', release01.command);
-  active.kill('SIGTERM');
-  expect(await active.end()).toMatchObject({
-    code: 1,
-    stderr: expect.stringContaining('release 0.1') as string,
-  });
-  await oldest.event('active');
 });

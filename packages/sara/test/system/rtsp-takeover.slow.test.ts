@@ -5,12 +5,12 @@ import { CliProcess } from '@rserpool/testkit/cli-process';
 import { whyNoNetworks } from '@rserpool/testkit/lan';
 import type { Machine } from '@rserpool/testkit/lan';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
-import { builtRelease } from '@rserpool/testkit/releases';
+import { builtRelease, lastRelease } from '@rserpool/testkit/releases';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { address, read, Site, stateOf, words } from './site.ts';
 
-const release07 = await builtRelease('c7229710');
+const released = await builtRelease(lastRelease);
 const moving = `--rtsp --address ${address} --interface eth0`;
 const options = 'OPTIONS * RTSP/1.0\r\nCSeq: 1\r\n\r\n';
 const server = `require('net').createServer((s) => s.on('error', () => {}).on('data', () => s.write('RTSP/1.0 200 OK\\r\\nCSeq: 1\\r\\n\\r\\n')))
@@ -189,7 +189,7 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'setpriv')))(
       },
     );
 
-    test('in a pair with release 0.7, whose status and records stay as they were', async () => {
+    test('in a pair with 0.8.0, only the dispatcher that serves counts and records sessions', async () => {
       const site = await startSite();
       const records = (index: number): string => join(site.folder, `records-${index}`);
       const start = (index: 0 | 1, program?: string): CliProcess =>
@@ -204,7 +204,7 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'setpriv')))(
       };
       const current = start(0);
       await current.event('active');
-      const old = start(1, release07.command);
+      const old = start(1, released.command);
       await current.event('standby-ready');
       await visit(0);
       const firstIsReset = await watch(site.client);

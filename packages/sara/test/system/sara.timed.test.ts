@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
-import { builtRelease } from '@rserpool/testkit/releases';
+import { builtRelease, lastRelease } from '@rserpool/testkit/releases';
 import { afterAll, expect, test } from 'vitest';
 import { endAll, runCli } from '@rserpool/testkit/cli-process';
 import { startPool } from './sipp.ts';
@@ -45,7 +45,7 @@ test('without a copy of the calls, all of them end', async () => {
 }, 120_000);
 
 const noSipp = lacks(missingProgram('sipp'));
-const released = noSipp ? undefined : await builtRelease('6cb51ea1');
+const released = noSipp ? undefined : await builtRelease(lastRelease);
 
 test.skipIf(noSipp).each([
   ['is killed', 'SIGKILL'],
@@ -63,7 +63,7 @@ test.skipIf(noSipp).each([
 });
 
 test.skipIf(noSipp)(
-  'twenty restarts in turn lose no call, the first ones from release 6cb51ea1',
+  'twenty restarts in turn lose no call, the first ones from 0.8.0',
   async () => {
     const pool = await startPool();
     let active = pool.dispatcher(1, released?.command);
@@ -76,8 +76,7 @@ test.skipIf(noSipp)(
       leaving.kill('SIGTERM');
       expect((await leaving.end()).code).toBe(0);
       const fresh = pool.dispatcher(restart % 2 === 0 ? 2 : 1);
-      // The old release does not wait for the copy by itself.
-      await fresh.event(restart === 0 ? 'standby-ready' : 'started');
+      await fresh.event('started');
       [leaving, active] = [active, fresh];
     }
     calls.finish();
@@ -88,7 +87,7 @@ test.skipIf(noSipp)(
   300_000,
 );
 
-test.skipIf(noSipp)('release 6cb51ea1 takes the calls back', async () => {
+test.skipIf(noSipp)('0.8.0 takes the calls back', async () => {
   const pool = await startPool();
   const active = pool.dispatcher(1);
   await active.event('active');

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { freePorts } from '@rserpool/testkit';
 import { endAll } from '@rserpool/testkit/cli-process';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
-import { builtRelease } from '@rserpool/testkit/releases';
+import { builtRelease, lastRelease } from '@rserpool/testkit/releases';
 import { until } from '@rserpool/testkit/until';
 import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
@@ -14,7 +14,7 @@ import { SipJsPhone } from './sip-js-phone.ts';
 
 afterEach(endAll);
 
-const release04 = (await builtRelease('795df2c9')).command;
+const released = (await builtRelease(lastRelease)).command;
 
 /** nginx with its default timeouts. Its path `/quiet` leads to a WebSocket server that sends no pings. @returns its origin */
 async function startNginx(folder: string, target: string): Promise<string> {
@@ -88,17 +88,14 @@ describe.skipIf(lacks(missingProgram('nginx') ?? missingProgram('kamailio') ?? m
     });
 
     test.each([
-      ['release 0.4 to this one', { active: release04 }],
-      ['this release to 0.4', { standby: release04 }],
+      ['0.8.0 to this tree', { active: released }],
+      ['this tree to 0.8.0', { standby: released }],
     ])('a phone changes networks, and gets its BYE after a takeover from %s', async (_way, programs) => {
       const pool = await startKamailioPool(['--media-bypass'], programs);
       const [ann, ben] = await startCall(pool.ws, 'ann', 'ben');
       ann.sourceHost = '127.0.0.2';
-      // Only this release can follow a phone, so the phone moves while this release is active.
-      if ('standby' in programs) {
-        await ann.agent.transport.disconnect();
-        await ann.register();
-      }
+      await ann.agent.transport.disconnect();
+      await ann.register();
       pool.active.kill('SIGKILL');
       await pool.standby.event('active');
       for (const phone of [ann, ben]) {

@@ -131,7 +131,7 @@ export class LastingSessions {
     if (call.rtsp !== undefined) this.#context.resetIfStale(call.client);
   }
 
-  /** The other dispatcher has sent a session. Releases before 0.8 send it back without `rtsp`, and have not continued it. */
+  /** The other dispatcher has sent a session. One without `rtsp` does not last. */
   onCopy(copy: Call): void {
     if (isLasting(copy) && !this.#calls.arePortsTaken(copy)) this.#calls.copy(copy);
     else this.onCopyGone(copy);

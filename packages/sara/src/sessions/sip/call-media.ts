@@ -77,7 +77,7 @@ export function withNegotiatedMedia(call: Call, options: DispatcherOptions): Cal
       side === 'client' ? natHost(call, dialog, host) : undefined;
     // Many NATs keep the port, so a phone that has not sent yet may well hear us at its public address.
     const reach = (host: string): string => (host === advertisedHost ? address.host : (natOf(host) ?? host));
-    // Version 1 of the replication format does not say what was announced. Behind NAT, what was learned is the best guess.
+    // A phone's packets may come before its SDP. Behind NAT, the port that they have shown is the better one.
     const host = announced.rtp?.host;
     const isLearned =
       end.announced === undefined &&

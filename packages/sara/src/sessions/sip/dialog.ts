@@ -1,6 +1,6 @@
 import { isFrom, isNumeric, isPrivate } from '../address.ts';
 import type { SipAddress } from '../address.ts';
-import { callerOf, isLiveCall, otherSide } from '../call.ts';
+import { callerOf, otherSide } from '../call.ts';
 import type { Call, Side } from '../call.ts';
 import { headerOf } from '../text-message.ts';
 import type { Negotiation } from './offer-answer.ts';
@@ -38,20 +38,8 @@ export function callerTag(call: Call): string {
   return callerOf(call) === 'client' ? call.clientTag : call.serverTag;
 }
 
-/** The dialogs of a call. Version 1 of the replication format has only one, in the call's own fields. */
 export function dialogsOf(call: Call): readonly Dialog[] {
-  if (call.dialogs !== undefined || call.serverTag === '') return call.dialogs ?? [];
-  const request = { headers: call.request };
-  return [
-    {
-      tag: call.serverTag,
-      client: { uri: uriOf(headerOf(request, 'Contact')), routes: valuesOf(request, 'Record-Route') },
-      server: { uri: call.serverUri, routes: [] },
-      call: isLiveCall(call) ? (call.state === 'open' ? 'early' : 'confirmed') : 'none',
-      subscriptions: [],
-      media: firstNegotiation(call),
-    },
-  ];
+  return call.dialogs ?? [];
 }
 
 /** The dialog of a request from a side, or of its response. */

@@ -362,11 +362,7 @@ export class Dispatcher extends SipProtocol {
         this.#phones.onEndResponse(call, response, from);
       return;
     }
-    // The tags tell it for a request that an older release has forwarded.
-    const side =
-      outwardIn(via) !== undefined || (callerOf(call) === 'client' && response.fromTag !== call.clientTag)
-        ? 'client'
-        : 'server';
+    const side = outwardIn(via) === undefined ? 'server' : 'client';
     const former = side === 'server' ? (call.tried?.[attempt] ?? this.#rival(call, from)) : undefined;
     if ((at ?? side) !== side || (former?.host !== from.host && !isHostOf(call, side, from.host))) {
       this.refusals.drop('wrong-source', from, response);

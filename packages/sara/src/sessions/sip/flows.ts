@@ -2,7 +2,7 @@ import { addressText, isPrivate, isSameAddress, isWebSocket, transportName, tran
 import type { SipAddress, Transport } from '../address.ts';
 import { parseUri } from './sip-fields.ts';
 
-/** In place of an identity that an older release has not noted: whichever connection there is with the address. */
+/** In place of an identity that is not known: whichever connection there is with the address. */
 export const anyConnection = '';
 
 /** A TCP, TLS or WebSocket connection. */
@@ -70,7 +70,7 @@ export function withoutListener({
 }
 
 /**
- * Where to send a request. The Paths and sessions of releases up to 0.2 have a listening port even for a phone behind NAT,
+ * Where to send a request. A Path without `flow`, which a server may have stored, has a listening port even for a phone behind NAT,
  * where that port is nobody's, or a neighbour's. The phone's Contact gives that away.
  * @param uri the Request-URI
  */

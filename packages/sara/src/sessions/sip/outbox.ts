@@ -52,9 +52,9 @@ export class Outbox {
     if (mayHaveMoved && this.#host.isConnected(known)) return known;
     if (via.host !== known.host || this.#host.isConnected(via)) return via;
     if (via.listeningPort !== undefined) return asker === 'client' ? known : via;
-    // Behind NAT, the listening port that an older release has noted may be a neighbour's.
-    const isOlder = known.connection === undefined && known.listeningPort !== undefined;
-    return isOlder ? withoutListener(known) : known;
+    // Behind NAT, the listening port from a Path without `flow` may be a neighbour's.
+    const isDoubtful = known.connection === undefined && known.listeningPort !== undefined;
+    return isDoubtful ? withoutListener(known) : known;
   }
 
   /**

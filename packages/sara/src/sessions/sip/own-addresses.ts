@@ -81,7 +81,7 @@ export class OwnAddresses {
 
   /**
    * Has calls for a phone come through us (RFC 3327). It says the way to the phone, so that it works at a dispatcher that has never
-   * heard of it. It needs no signature, since only servers may use it, and they may call anybody. Release 0.2 reads only its user part.
+   * heard of it. It needs no signature, since only servers may use it, and they may call anybody.
    */
   path({ client, server, isFlow }: Call): HeaderField {
     const { host, port, transport = 'udp', listeningPort, connection } = client;

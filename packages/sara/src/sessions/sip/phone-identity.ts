@@ -1,4 +1,4 @@
-// Which phone a leg belongs to. A leg says that in its topics, since standbys of older releases copy those unchanged.
+// Which phone a leg belongs to. A leg says that in its topics.
 import { isPrivate, transportName } from '../address.ts';
 import type { SipAddress } from '../address.ts';
 import { callerOf } from '../call.ts';
@@ -44,7 +44,7 @@ export function phoneOf(register: Call, contactField: string): Phone {
   };
 }
 
-/** The identity of a session's phone; undefined if the phone had not registered, or a release before 0.5 began the session. */
+/** The identity of a session's phone; undefined if the phone had not registered. */
 export function identityOf({ topics }: Call): string | undefined {
   return topics?.find((topic) => topic.startsWith('phone '));
 }
@@ -74,7 +74,7 @@ export function claimTopic(addressOfRecord: string, contact: string): string {
   return `unregistered ${addressOfRecord} ${userAtHost(contact)}`;
 }
 
-/** The topic by which releases before 0.5 find a phone's legs. Phones that share an IP address may share it too. */
+/** The topic that finds a phone's legs by its source and Contact. Phones that share an IP address may share it too. */
 export function sourceTopic(client: SipAddress, contact: string): string {
   const uri = parseUri(contact);
   return `${transportName(client)} ${client.host} ${uri?.user ?? ''}@${uri?.host ?? ''}`;
