@@ -13,7 +13,6 @@ import { ElementLink } from './node_modules/@rserpool/core/dist/session/plain/el
 import { openBeacon } from './node_modules/@rserpool/sara/dist/recovery/address-beacon.js';
 import { AddressProbe, answerProbes } from './node_modules/@rserpool/sara/dist/recovery/address-probe.js';
 import { partnerMessages } from './node_modules/@rserpool/sara/dist/recovery/partner-messages.js';
-import { statusSchema } from './node_modules/@rserpool/sara/dist/status.js';
 import { noteOf } from './node_modules/@rserpool/sctp/dist/link/link-note.js';
 import { testRefusalsAt } from './node_modules/@rserpool/sctp/dist/link/local-refusals.js';
 import {
@@ -25,6 +24,8 @@ import {
   hexOf,
   notice,
   poolHandle,
+  parseStatus,
+  partnerHeartbeat,
   printSamples,
   standbyDispatcher,
   startingDispatcher,
@@ -99,7 +100,7 @@ function refusalProbe() {
 /** The last message of a dispatcher that hands over, and what its standby makes of that. */
 function handover(isEnding) {
   const active = startingDispatcher();
-  const partner = { type: 'alive', id: 2, epoch: 0, version: 2 };
+  const partner = { ...partnerHeartbeat, epoch: 0 };
   active.partnership.onMessage({ ...partner, role: 'starting' });
   active.partnership.onMessage({ ...partner, role: 'standby', list: active.partnership.replication.list });
   active.partnership.handOver('a sample', { isEnding });
@@ -114,7 +115,7 @@ function handover(isEnding) {
 function dispatcherStatus(address) {
   const refused = { 'no-server': 0, 'servers-full': 0, overload: 0, 'no-port': 0 };
   const status = { role: 'active', address, pool: 'SipServers', load: 0, servers: [], streams: 0, refused };
-  return { written: statusSchema.parse(status), read: (stored) => statusSchema.parse(stored) };
+  return { written: parseStatus(status), read: parseStatus };
 }
 
 const virtualIp = { host: '127.0.0.1', port: 5_060 };

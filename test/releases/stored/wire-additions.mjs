@@ -3,7 +3,6 @@
 // The records depend on the samples, so they never change. The imports of inner modules may follow a refactoring.
 import * as wire from '@rserpool/wire';
 import { partnerMessages } from './node_modules/@rserpool/sara/dist/recovery/partner-messages.js';
-import { statusSchema } from './node_modules/@rserpool/sara/dist/status.js';
 import {
   decodeAddressOffer,
   writeAddressOffer,
@@ -19,6 +18,7 @@ import {
   hexOf,
   notice,
   poolHandle,
+  parseStatus,
   printSamples,
   standbyDispatcher,
 } from './wire-samples.mjs';
@@ -64,7 +64,7 @@ function dispatcherStatus(obstacle) {
     streams: 0,
     refused,
   };
-  return { written: statusSchema.parse(status), read: (stored) => statusSchema.parse(stored) };
+  return { written: parseStatus(status), read: parseStatus };
 }
 
 const readCounts = new Map([

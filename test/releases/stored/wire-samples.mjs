@@ -5,6 +5,7 @@ import { callMessage, readRequest } from './node_modules/@rserpool/call-engine/d
 import { textOf } from './node_modules/@rserpool/sara/dist/recovery/partner-messages.js';
 import { Partnership } from './node_modules/@rserpool/sara/dist/recovery/partnership.js';
 import { CallTable } from './node_modules/@rserpool/sara/dist/sessions/call-table.js';
+import { statusSchema } from './node_modules/@rserpool/sara/dist/status.js';
 
 export const poolHandle = wire.poolHandle('carts');
 export const elementId = 0x8000_0001;
@@ -52,10 +53,26 @@ export function startingDispatcher() {
   return { partnership: new Partnership(host, { id: 1 }, new CallTable(host, {}), events), sent };
 }
 
+/** Of the dispatcher with id 2, without its role and epoch. */
+export const partnerHeartbeat = {
+  type: 'alive',
+  id: 2,
+  version: 2,
+  takeoverMs: 300,
+  list: -1,
+  copied: 0,
+  isListening: false,
+};
+
+/** Reads a sample that has only some fields of a dispatcher's status. */
+export function parseStatus(sample) {
+  return statusSchema.pick(Object.fromEntries(Object.keys(sample).map((name) => [name, true]))).parse(sample);
+}
+
 /** A dispatcher that is the standby of a partner with epoch 3. */
 export function standbyDispatcher() {
   const dispatcher = startingDispatcher();
-  dispatcher.partnership.onMessage({ type: 'alive', id: 2, role: 'active', epoch: 3, version: 2 });
+  dispatcher.partnership.onMessage({ ...partnerHeartbeat, role: 'active', epoch: 3 });
   return dispatcher;
 }
 
