@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { PoolElement, PoolUser } from 'rserpool';
 import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Conversation, elementMessage, formatVersion, userMessage } from '../src/conversation.ts';
+import type { ElementMessage } from '../src/conversation.ts';
 import { Access } from '../src/element/access.ts';
 import { serveScripting } from '../src/element/serve-scripting.ts';
 import { JobGuard, JobSigner } from '../src/permit.ts';
@@ -92,6 +93,16 @@ describe('whatever the other side sends', () => {
     text: JSON.stringify({ ...request, ...changes }),
   });
 
+  /** How a job ends: as the element says, or with its session. */
+  async function outcomeOf(conversation: Conversation<ElementMessage>): Promise<string> {
+    for (;;) {
+      const received = await conversation.receive().catch(() => undefined);
+      if (received === undefined) return 'disconnected';
+      const type = received.kind === 'control' ? received.message.type : '';
+      if (['broken', 'ended', 'refused'].includes(type)) return type;
+    }
+  }
+
   test('an element runs only jobs that stay in their folder, and keeps no wrong content', async () => {
     const pool = newPool();
     await element(pool, { jobs: 20, allowLocal: true, log: () => undefined });
@@ -110,12 +121,12 @@ describe('whatever the other side sends', () => {
     ]) {
       const session = await user.openSession(pool);
       const conversation = new Conversation(session, elementMessage);
-      const ended = new Promise((resolve) => session.once('disconnect', resolve));
+      session.once('disconnect', () => session.abort());
       await conversation.receive();
       for (const message of messages)
         if (typeof message === 'string') await conversation.sendData('file', Buffer.from(message));
         else await conversation.sendControl(message);
-      await ended;
+      expect(['broken', 'disconnected']).toContain(await outcomeOf(conversation));
       session.abort();
     }
     const directory = mkdtempSync(join(root, 'good-'));
