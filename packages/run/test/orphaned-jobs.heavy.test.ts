@@ -104,47 +104,50 @@ describe('a stored log', () => {
 
 describe('a failed job that is not made stops the run before its first job', () => {
   test.each([
-    ['at the end of the list', 'm c', ['m', ':::', 'new', 'b']],
-    ['if another job has its number', 'm c', ['m', ':::', 'a', 'b', 'new']],
-    ['if that job has its values in another order', 'm 1 3 1', 'm ::: 1 3 ::: 1 2 3 :::+ 1 2'.split(' ')],
-    ['if the command has changed too', 'm c', ['other', ':::', 'a', 'b', 'd']],
-  ])('%s', async (_, command, words) => {
-    expect(await resume(logOf([3, 1, command]), words)).toEqual(stopsFor(`job 3: ${command}\n`));
+    ['at the end of the list', ['a', 'b']],
+    ['if a later job has moved to its number', ['a', 'b', 'd']],
+  ])('%s', async (_, values) => {
+    const log = logOf([1, 0, 'm a'], [2, 0, 'm b'], [3, 1, 'm c'], [4, 0, 'm d']);
+    expect(await resume(log, ['m', ':::', ...values])).toEqual(stopsFor('job 3: m c\n'));
+  });
+
+  test('if a linked source no longer begins again, in the middle of the list', async () => {
+    const commands = ['m 1 1 1', 'm 1 2 2', 'm 1 3 1', 'm 3 1 1', 'm 3 2 2', 'm 3 3 1'];
+    const log = logOf(...commands.map((command, index): Line => [index + 1, Number(index === 2), command]));
+    const words = 'm ::: 1 3 ::: 1 2 3 :::+ 1 2'.split(' ');
+    expect(await resume(log, words)).toEqual(stopsFor('job 3: m 1 3 1\n'));
   });
 
   test('in a list that is too long for the preview', async () => {
     writeFileSync(join(directory, 'many'), 'a\n'.repeat(51_000));
-    expect(await resume(logOf([1, -1, 'm b']), ['m', '::::', 'many'])).toEqual(stopsFor('job 1: m b'));
-  });
-
-  test('in a pipe that ends at once', async () => {
-    pipeAsStdin().end('a\nb\n');
-    expect(await resume(logOf([3, 1, 'm c']), ['m'])).toEqual(stopsFor('job 3: m c'));
+    expect(await resume(logOf([51_001, -1, 'm b']), ['m', '::::', 'many'])).toEqual(
+      stopsFor('job 51001: m b'),
+    );
   });
 
   test('of many, it names the first ten', async () => {
-    const log = logOf(...Array.from({ length: 12 }, (_, index): Line => [12 - index, 1, `m ${12 - index}`]));
-    expect(await resume(log, ['m', ':::', 'a'])).toEqual(stopsFor('  job 10: m 10\n  and 2 more\n'));
+    const log = logOf(...Array.from({ length: 12 }, (_, index): Line => [13 - index, 1, `m ${13 - index}`]));
+    expect(await resume(log, ['m', ':::', 'a'])).toEqual(stopsFor('  job 11: m 11\n  and 2 more\n'));
   });
 });
 
 describe('a pipe whose writer waits for results', () => {
-  async function resumeSlowly(last: string): ReturnType<typeof resume> {
+  async function resumeSlowly(rest: string): ReturnType<typeof resume> {
     const pipe = pipeAsStdin();
     pipe.write('a\n');
     const write = (): Promise<void> => {
-      if (pipe.writable) pipe.end(`b\n${last}\n`);
+      if (pipe.writable) pipe.end(`b\n${rest}`);
       return Promise.resolve();
     };
     return resume(logOf([3, 1, 'm c']), ['m'], { write });
   }
 
   test('loses no job', async () => {
-    expect(await resumeSlowly('c')).toEqual({ commands: ['m a', 'm b', 'm c'], told: [] });
+    expect(await resumeSlowly('c\n')).toEqual({ commands: ['m a', 'm b', 'm c'], told: [] });
   });
 
   test('fails at its end, if it has not brought the failed job', async () => {
-    expect(await resumeSlowly('d')).toEqual({ ...stopsFor('job 3: m c'), commands: ['m a', 'm b', 'm d'] });
+    expect(await resumeSlowly('')).toEqual({ ...stopsFor('job 3: m c'), commands: ['m a', 'm b'] });
   });
 });
 
@@ -172,12 +175,21 @@ describe('the run goes on', () => {
 
   test.each([
     ['gzp a.txt', ['gzip', ':::', 'a.txt'], 'gzip a.txt'],
+    ['gzip a.tx', ['gzip', ':::', 'a.txt'], 'gzip a.txt'],
     ['cwebp a.webp', ['cwebp -o {.}.webp', ':::', 'a.png'], 'cwebp -o a.webp'],
     ["m 'x y'", ['m --fast {2}', ':::', 'unused', ':::', 'x y'], "m --fast 'x y'"],
   ])('after the command %s was corrected', async (failed, words, command) => {
     expect(await resume(logOf([1, 127, failed]), words)).toEqual({
       commands: [command],
       told: mentions(`job 1: ${failed}`),
+    });
+  });
+
+  test('after a run with a corrected command was interrupted', async () => {
+    const log = logOf([1, 127, 'gzp a'], [2, 127, 'gzp b'], [1, 0, 'gzip a']);
+    expect(await resume(log, ['gzip', ':::', 'a', 'b'])).toMatchObject({
+      commands: ['gzip b'],
+      error: undefined,
     });
   });
 

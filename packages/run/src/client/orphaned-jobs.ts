@@ -1,9 +1,9 @@
 // Finds orphans: jobs that a job log has, and the command line no longer makes.
 //
 // A log may serve several command lines, and lists of values may shrink, so an orphan that has succeeded is only mentioned. One that has
-// failed stops the run, which would otherwise report success for unfinished work.
+// failed stops the run, which would otherwise report success for unfinished work, unless a new job has replaced it under its number.
 import { statSync } from 'node:fs';
-import { setImmediate as breathe, setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as breathe } from 'node:timers/promises';
 import { wrongInput } from '../errors.ts';
 import { isMangled, loggedForms, loggedJob } from '../jobs/job-log.ts';
 import type { LoggedJob } from '../jobs/job-log.ts';
@@ -13,8 +13,6 @@ import type { PlanOptions } from './job-plan.ts';
 import { printable } from './log-findings.ts';
 import { TextTable } from './text-table.ts';
 
-/** How far a stream is read before its first job runs. Its writer may wait for results, so the end may never come. */
-const lookAhead = { ms: 1_000, jobs: 50_000 };
 const maxNamedJobs = 10;
 
 type Jobs = Iterable<Job> | AsyncIterable<Job>;
@@ -22,7 +20,7 @@ type Options = Pick<PlanOptions, 'jobLog' | 'skipsFailed' | 'signal' | 'tell'>;
 
 /**
  * The same jobs, checked against the log that the run continues. Iterating throws RSerPoolError invalid-argument for a failed orphan: before
- * the first job, or after the last one if they come from a slow or very long stream.
+ * the first job, or after the last one if they can be read only once.
  * @param canRepeat whether `jobs` can be iterated twice
  */
 export function withLogCheck(jobs: Jobs, canRepeat: boolean, options: Options): Jobs {
@@ -46,35 +44,8 @@ async function* checkedJobs(
     }
     orphans.onEnd();
   }
-  const isInDoubt = (): boolean => orphans.hasFailed;
-  if (canRepeat) await skipWhile(read(), isInDoubt, signal);
-  yield* isInDoubt() ? heldBack(read(), isInDoubt) : read();
-}
-
-async function skipWhile(
-  jobs: AsyncGenerator<Job, undefined>,
-  goesOn: () => boolean,
-  signal: AbortSignal,
-): Promise<void> {
-  for (let count = 1; goesOn() && (await jobs.next()).done !== true; count++)
-    if (count % 1_000 === 0) await breathe(undefined, { signal }); // for Ctrl+C
-  await jobs.return(undefined);
-}
-
-/** Holds the first jobs back while `mustHold` says so, within {@link lookAhead}. An error in that time drops them. */
-async function* heldBack(jobs: AsyncGenerator<Job, undefined>, mustHold: () => boolean): AsyncGenerator<Job> {
-  const held: Job[] = [];
-  let next = jobs.next();
-  let result: IteratorResult<Job, undefined> | undefined = await next;
-  const timeUp = sleep(lookAhead.ms, undefined, { ref: false });
-  while (result?.done === false && mustHold() && held.length < lookAhead.jobs) {
-    held.push(result.value);
-    next = jobs.next();
-    result = await Promise.race([next, timeUp]);
-  }
-  yield* held;
-  const { value: job } = await next;
-  if (job !== undefined) yield job;
+  if (!canRepeat || !orphans.hasFailures) return yield* read();
+  for await (const { seq } of read()) if (seq % 1_000 === 0) await breathe(undefined, { signal }); // for Ctrl+C
   yield* jobs;
 }
 
@@ -84,41 +55,40 @@ class Orphans {
   readonly #tell: Options['tell'];
   /** The commands that were made, in each form that a log may have. */
   readonly #made = new TextTable();
-  /** By command: the orphans whose last attempt has failed. Empty if the run does not repeat failed jobs. */
-  readonly #failed = new Map<string, LoggedJob>();
-  /** The commands of `#failed`, by their numbers. */
-  readonly #failedAt = new Map<number, string[]>();
+  /** By command: whether its last line in the log has succeeded (1) or failed (0). */
+  readonly #outcomes = new TextTable();
+  /** By job number: its last line, if that has failed. Empty if the run does not repeat failed jobs. */
+  readonly #failures = new Map<number, LoggedJob>();
 
   constructor(jobLog: string, { skipsFailed = false, tell }: Options) {
     this.#jobLog = jobLog;
     this.#tell = tell;
     if (skipsFailed) return;
-    for (const line of this.#lines())
-      if (line.hasSucceeded) this.#failed.delete(line.command);
-      else this.#failed.set(line.command, line);
-    for (const { seq, command } of this.#failed.values()) {
-      const commands = this.#failedAt.get(seq) ?? [];
-      commands.push(command);
-      this.#failedAt.set(seq, commands);
+    for (const line of this.#lines()) {
+      this.#outcomes.set(line.command, Number(line.hasSucceeded));
+      if (line.hasSucceeded) this.#failures.delete(line.seq);
+      else this.#failures.set(line.seq, line);
     }
   }
 
-  get hasFailed(): boolean {
-    return this.#failed.size > 0;
+  get hasFailures(): boolean {
+    return this.#failures.size > 0;
   }
 
   onJob(job: Job): void {
-    for (const command of loggedForms(job)) {
-      this.#made.set(command, 0);
-      this.#failed.delete(command);
-    }
-    for (const command of this.#failedAt.get(job.seq) ?? [])
-      if (this.#failed.has(command) && hasValuesOf(job, command)) this.#failed.delete(command);
+    const commands = loggedForms(job);
+    for (const command of commands) this.#made.set(command, 0);
+    // That is how a corrected command or value arrives. A job that has only moved to this number replaces nothing.
+    if (this.#failures.has(job.seq) && !commands.some((command) => this.#outcomes.has(command)))
+      this.#failures.delete(job.seq);
   }
 
   /** The command line has made all its jobs. @throws RSerPoolError invalid-argument if a failed job was not among them */
   onEnd(): void {
-    if (this.hasFailed) throw wrongInput(failedText(this.#jobLog, [...this.#failed.values()]));
+    const dropped = [...this.#failures.values()].filter(
+      ({ command }) => !this.#made.has(command) && this.#outcomes.get(command) === 0,
+    );
+    if (dropped.length > 0) throw wrongInput(failedText(this.#jobLog, dropped));
     let first: LoggedJob | undefined;
     let count = 0;
     const counted = new TextTable();
@@ -143,20 +113,6 @@ class Orphans {
     }
   }
 }
-
-/**
- * Whether another command has the values of a job, in the same order. With the job's number, it is then the same job before its user
- * corrected the command. Words are compared, since quotes and placeholders such as `{.}` change the text of a value.
- */
-function hasValuesOf(job: Job, otherCommand: string): boolean {
-  const valueWords = new Set(job.values.flatMap(wordsOf));
-  const wanted = wordsOf(job.command).filter((word) => valueWords.has(word));
-  let found = 0;
-  for (const word of wordsOf(otherCommand)) if (word === wanted[found]) found++;
-  return found === wanted.length && (found > 0 || job.values.length === 0);
-}
-
-const wordsOf = (text: string): readonly string[] => text.match(/[\p{L}\p{N}_]+/gu) ?? [];
 
 function failedText(jobLog: string, failed: readonly LoggedJob[]): string {
   const named = failed.toSorted((a, b) => a.seq - b.seq).slice(0, maxNamedJobs);
