@@ -20,14 +20,26 @@ describe.each(['object', 'class'])('with a pool of one %s', (kind) => {
     const log: Log = (level, event, fields) => {
       if (level === 'warn' || level === 'error') warnings.push(`${event} ${JSON.stringify(fields)}`);
     };
-    const registrar = await today.Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', log: today.silent });
+    const registrar = await today.Registrar.start({
+      asap: '127.0.0.1:0',
+      enrp: '127.0.0.1:0',
+      log: today.silent,
+    });
     onTestFinished(() => registrar.stop());
     const registrars = [registrar.asapAddress];
     const options = { registrars, log, methods: ['add'], key: '5e'.repeat(32) };
-    const served = await server.serve<object>('counters', kind === 'class' ? Counter : new Counter(), options);
+    const served = await server.serve<object>(
+      'counters',
+      kind === 'class' ? Counter : new Counter(),
+      options,
+    );
     onTestFinished(() => served.abort());
     // The call's timeout outlasts the test, so only a rejection can end it.
-    const pool = client.connect<typeof Counter & Counter>('counters', { registrars, log: today.silent, timeoutMs: 3_600_000 });
+    const pool = client.connect<typeof Counter & Counter>('counters', {
+      registrars,
+      log: today.silent,
+      timeoutMs: 3_600_000,
+    });
     onTestFinished(() => pool.close());
     const counter = (kind === 'class' ? pool.session() : pool) as unknown as { add(): Promise<number> };
     const { code, message } = await counter.add().then(

@@ -26,7 +26,7 @@ const overSctp = {
   secure: () => Promise.resolve(stateKeyOnly),
 };
 const overTls = { from: '0.8.0 over TLS', old: released, size: 3, secure: () => credentialsOf(released) };
-const withRootExport = { ...overSctp, from: "0.8.0's root export", old: releasedRoot };
+const withRootExport = { ...overSctp, from: 'the root export of 0.8.0', old: releasedRoot };
 
 // Each test keeps up to seven processes busy under the default timeouts, so they run one at a time.
 vi.setConfig({ testTimeout: 900_000 }); // only ends what hangs

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { builtRelease, lastRelease } from '@rserpool/testkit/releases';
 import { readOptions } from '../../scripts/command-line.ts';
@@ -11,8 +11,8 @@ import { typeSurface } from './types.ts';
 
 const help = `Fails if something that programs may rely on has disappeared: an export, member, argument, command, flag, default
 of a flag, environment variable, route or metric of test/surface/promised.txt, unless withdrawn.txt has it. It also
-fails if, compared with the last release, an argument has become narrower or a result has lost something. So that
-nothing stays unguarded, it fails on a name that the report lacks.
+fails if, compared with the last release, an argument has become narrower or a result has lost something, unless
+changed-types.txt has that line. So that nothing stays unguarded, it fails on a name that the report lacks.
 
   npx tsx test/surface/main.ts          checks the built packages
   npx tsx test/surface/main.ts --add    adds what is new to the report instead
@@ -48,7 +48,9 @@ else {
   const withdrawnMembers = new Set(
     withdrawn.flatMap(([owner, name]) => (/ (type|value) /.test(owner) ? name : [])),
   );
-  const changed = brokenTypes((await builtRelease(lastRelease)).root, tree, withdrawnMembers);
+  const accepted = readFileSync(new URL('changed-types.txt', import.meta.url), 'utf8').split(/\r?\n/);
+  const changes = brokenTypes((await builtRelease(lastRelease)).root, tree, withdrawnMembers);
+  const changed = changes.filter((change) => !accepted.includes(change));
   console.log(
     `${promised.length} promised, ${gone.length} gone, ${changed.length} changed, ${added.length} new`,
   );
