@@ -38,8 +38,8 @@ export interface BuiltRelease {
 }
 
 /**
- * Builds a release from git, once per machine. That may download packages, so await it at the top of a test
- * file, where no timeout applies.
+ * Builds a release from git, once per machine. It needs a release with a packed library: 0.2.0 or later. That may
+ * download packages, so await it at the top of a test file, where no timeout applies.
  */
 export async function builtRelease(release: Release): Promise<BuiltRelease> {
   const root = join(cache, release);
@@ -84,12 +84,9 @@ async function build(release: Release, root: string): Promise<void> {
 async function compile(cwd: string): Promise<void> {
   const node = (...args: string[]): Promise<unknown> => run(process.execPath, args, { cwd });
   await node(join(tools, 'typescript-native/bin/tsc'), '-b', 'packages', '--noCheck');
-  // The first release has no bundles, and the second has no packed library.
-  if (!existsSync(join(cwd, 'packages/cli/bundle.js'))) return;
   // The live page bundles this development dependency, and the command copies its licence from here.
   await cp(join(tools, 'preact'), join(cwd, 'node_modules/preact'), { recursive: true });
   await node('packages/web/build.js');
   await node('packages/cli/bundle.js');
-  if (existsSync(join(cwd, 'scripts/npm-packages.ts')))
-    await node('--import', 'tsx', 'scripts/npm-packages.ts');
+  await node('--import', 'tsx', 'scripts/npm-packages.ts');
 }
