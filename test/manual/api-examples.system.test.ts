@@ -19,9 +19,9 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /** The declarations that must have an example, by the file or folder below `packages` that holds them. */
 const mainDeclarations = {
-  'rserpool/src/rpc': ['serve', 'connect', 'handler', 'testPool', 'CallError'],
-  'rserpool/src/rpc/browser.ts': ['connect'],
-  'rserpool/src': ['step', 'stream'],
+  'rserpool/src/calls': ['serve', 'connect', 'testPool', 'CallError', 'step', 'stream'],
+  'rserpool/src/relay': ['handler'],
+  'rserpool/src/browser': ['connect'],
   'pool/src': ['RSerPoolError', 'PolicyModule', 'SecurityOptions'],
   'pool/src/registrar': ['start'],
   'pool/src/pool-element': ['register', 'drain', 'ServedSession'],
