@@ -48,7 +48,7 @@ const socketTests: Selection = {
     'packages/rserpool/test/calls/{each-transport,idle-connections,reused-buffers}.*',
     'packages/rserpool/test/calls/server/{metrics,probes}.*',
     'packages/{pool,rserpool}/test/system/**',
-    'packages/rserpool/test/rpc/types.*', // they use none
+    'packages/rserpool/test/rpc/*types.*', // they use none
     'packages/{pool,rserpool}/test/**/*-versions.*', // release 6cb51ea1 reads no such variables
   ],
 };

@@ -10,19 +10,17 @@ const pathOf = (relative: string): string => fileURLToPath(new URL(relative, imp
 
 interface CompileOptions {
   readonly compiler?: 'typescript' | 'typescript-native';
-  /** The folder of the package. Default: today's. */
-  readonly library?: string;
   readonly compilerOptions?: object;
 }
 
 /** @returns the compiler's exit code and errors */
 export function compile(sources: Readonly<Record<string, string>>, options: CompileOptions = {}): unknown[] {
-  const { compiler = 'typescript-native', library = pathOf('..') } = options;
+  const { compiler = 'typescript-native' } = options;
   const installed = (name: string): string => pathOf(`../../../node_modules/${name}`);
   const cwd = mkdtempSync(join(tmpdir(), 'rserpool-types-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   mkdirSync(join(cwd, 'node_modules'));
-  symlinkSync(library, join(cwd, 'node_modules/rserpool'), 'junction');
+  symlinkSync(pathOf('..'), join(cwd, 'node_modules/rserpool'), 'junction');
   for (const name of ['valibot', 'zod'])
     symlinkSync(installed(name), join(cwd, 'node_modules', name), 'junction');
   for (const [name, source] of Object.entries(sources)) writeFileSync(join(cwd, `${name}.mts`), source);

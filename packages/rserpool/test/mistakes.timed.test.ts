@@ -1,15 +1,18 @@
 // Ordinary mistakes, and what the user sees: mistakes.snapshot.txt is made of this test's results, and the test fails when it is
-// stale (`npx vitest run --mode slow packages/rserpool/test/mistakes -u` writes it).
+// stale (`npx vitest run --mode timed packages/rserpool/test/mistakes -u` writes it).
 import { expect, onTestFinished, test } from 'vitest';
-import { PoolElement, PoolUser, connect, logLine, serve } from '../src/index.ts';
-import type { ConnectOptions, Log, PoolElementOptions, PoolUserOptions, ServeOptions } from '../src/index.ts';
+import { PoolElement, PoolUser, logLine } from '../src/index.ts';
+import type { Log, PoolElementOptions, PoolUserOptions } from '../src/index.ts';
+import { connect, serve } from '../src/rpc/index.ts';
+import type { ConnectOptions, ServeOptions } from '../src/rpc/index.ts';
+import { key } from './calls-world.ts';
 import { echo, startElement, startRegistrar } from '../../pool/test/world.ts';
 
 /** The code on the page is the code that runs. */
 const mistakes: readonly (readonly [title: string, code: string])[] = [
   [
     'No registrar at the address: a server',
-    "await serve('greeter', greeter, { registrars: ['127.0.0.1:1'] });",
+    "await serve('greeter', greeter, { methods: ['hello'], registrars: ['127.0.0.1:1'] });",
   ],
   [
     'No registrar at the address: a call',
@@ -35,16 +38,13 @@ const mistakes: readonly (readonly [title: string, code: string])[] = [
   ['An input that is no data', "await connect('greeter', { registrars }).hello({ name: () => 'Carl' });"],
   [
     'A handler throws',
-    "const till = {\n  pay() {\n    throw new Error('no bank');\n  },\n};\nawait serve('till', till, { registrars });\nawait connect('till', { registrars }).pay();",
+    "const till = {\n  pay() {\n    throw new Error('no bank');\n  },\n};\nawait serve('till', till, { methods: ['pay'], registrars });\nawait connect('till', { registrars }).pay();",
   ],
   [
     'Calls to a server of messages',
     "await connect('Echo', { registrars }).hello({ name: 'Carl' }, { timeoutMs: 3000 });",
   ],
-  [
-    'A state, but no key, and clients on other machines',
-    "await serve('orders', Order, { registrars, listen: '0.0.0.0:0' });",
-  ],
+  ['A state, but no key', "await serve('orders', Order, { methods: ['add'], registrars });"],
   [
     'No registrar at the address: a session',
     "await new PoolUser({ registrars: ['127.0.0.1:1'] }).openSession('Orders');",
@@ -73,9 +73,12 @@ const mistakes: readonly (readonly [title: string, code: string])[] = [
   ],
   [
     'A load in percent',
-    "await serve('jobs', greeter, { registrars, policy: { name: 'least-used', load: 37.5 } });",
+    "await serve('jobs', greeter, { methods: ['hello'], registrars, policy: { name: 'least-used', load: 37.5 } });",
   ],
-  ['No room for sessions', "await serve('jobs', greeter, { registrars, maxSessions: 0 });"],
+  [
+    'No room for sessions',
+    "await serve('jobs', greeter, { methods: ['hello'], registrars, maxSessions: 0 });",
+  ],
   [
     'A wrong load later: the element keeps the old one',
     "const element = await PoolElement.register({\n  registrars,\n  pool: 'Jobs',\n  serve: handle,\n  policy: { name: 'least-used', load: 0.5 },\n});\nelement.updatePolicy({ name: 'least-used', load: NaN });",
@@ -138,7 +141,10 @@ test('the snapshot shows what ordinary mistakes lead to', { timeout: 60_000 }, a
   await startElement([registrar], { pool: 'Orders', elementId: 1, serve: () => undefined });
   await startElement([registrar], { pool: 'Echo', serve: echo('echo') });
   const options = { registrars: [registrar.asapAddress] };
-  const servers = [await serve('greeter', greeter, options), await serve('orders', Order, options)];
+  const servers = [
+    await serve('greeter', greeter, { ...options, methods: ['hello'] }),
+    await serve('orders', Order, { ...options, methods: ['add'], key }),
+  ];
   onTestFinished(async () => {
     await Promise.all(servers.map((server) => server.abort()));
   });

@@ -1,4 +1,4 @@
-// A server of `rserpool/rpc` that gets SIGTERM in the middle of a call, perhaps beside another listener for it.
+// A server that gets SIGTERM in the middle of a call, perhaps beside another listener for it.
 import { EventEmitter } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { serve } from 'rserpool/rpc';
@@ -14,11 +14,19 @@ async function cleanUp() {
   clearInterval(timer);
 }
 
+/** As signal-exit does. */
+function endIfAlone() {
+  if (process.listenerCount('SIGTERM') > 1) return;
+  process.off('SIGTERM', endIfAlone);
+  process.kill(process.pid, 'SIGTERM');
+}
+
 const neighbours = {
   none() {},
   'cleans up': () => process.on('SIGTERM', cleanUp),
   'counts listeners, and cleans up': () => process.once('SIGTERM', () => cleanUp(bus.listenerCount('order'))),
   'waits for the others': () => process.on('SIGTERM', () => process.listenerCount('SIGTERM')),
+  'ends the process if it is alone': () => process.on('SIGTERM', endIfAlone),
   'sends the signal again': () => process.once('SIGTERM', () => process.kill(process.pid, 'SIGTERM')),
   'cleans up after the drain': () => server.signal.addEventListener('abort', cleanUp),
 };

@@ -1,6 +1,6 @@
 // A server that gets SIGTERM in the middle of a call, beside a listener that cleans up and sends the signal again.
 import { setImmediate } from 'node:timers/promises';
-import { serve } from 'rserpool';
+import { serve } from 'rserpool/rpc';
 
 const { way, ...options } = JSON.parse(process.argv[2]);
 setInterval(() => undefined, 1_000); // only the signal can end the process
@@ -28,5 +28,5 @@ function pay() {
   again();
   return new Promise((resolve) => (finishCall = () => resolve('paid')));
 }
-const server = await serve('Bank', { pay }, options);
+const server = await serve('Bank', { pay }, { ...options, methods: ['pay'] });
 console.log('{}');

@@ -12,6 +12,7 @@ test.each([
   ['sends the signal again', {}, 'SIGTERM'],
   ['none', { exitAfterDrain: true }, 'SIGTERM'],
   ['waits for the others', { exitAfterDrain: true }, 143],
+  ['ends the process if it is alone', { exitAfterDrain: true }, 143],
   ['cleans up after the drain', { exitAfterDrain: false }, cleanedUp],
   ['cleans up after the drain', { exitAfterDrain: true, secondServer: { exitAfterDrain: false } }, cleanedUp],
 ])(
@@ -23,5 +24,17 @@ test.each([
     await using bank = connect<{ pay(): string }>('Bank', { registrars });
     expect(await bank.pay()).toBe('paid');
     expect(await server.ended).toBe(end);
+  },
+);
+
+test.each(['at once', 'emit', 'during the drain', 'as the drain ends'])(
+  'a SIGTERM that the application sends again (%s) ends the process after the call',
+  async (way) => {
+    const registrars = [(await startRegistrar({ timers: {} })).asapAddress];
+    const server = new TestProcess('signalled-again', { registrars, way, drainTimeoutMs: 100_000 });
+    await server.report();
+    await using bank = connect<{ pay(): string }>('Bank', { registrars, timeoutMs: 100_000 });
+    expect(await bank.pay()).toBe('paid');
+    expect(await server.ended).toBe('SIGTERM');
   },
 );

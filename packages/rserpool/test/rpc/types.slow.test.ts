@@ -10,7 +10,7 @@ import * as page from 'rserpool/rpc/browser';
 import { CallError as RouteError, handler, type HandlerOptions } from 'rserpool/rpc/handler';
 import { testPool, type TestPoolOptions } from 'rserpool/rpc/testing';
 
-declare module 'MODULE' {
+declare module 'rserpool/rpc' {
   interface Call { user: string }
 }
 const login: ServerHook = (call, next) => ((call.user = 'ada'), next());
@@ -116,15 +116,10 @@ carts.session({ from: 'token' });
 carts.session({ from: 'token', storage });
 `;
 
-test.each([
-  ['typescript', 'rserpool/rpc'],
-  ['typescript-native', 'rserpool/rpc'],
-  ['typescript-native', 'rserpool'],
-] as const)(
-  '%s checks a program that adds to Call in %s, and can write its declarations',
-  (compiler, module) => {
-    const main = `import type {} from '${module}';${program.replace('MODULE', module)}`;
+test.each(['typescript', 'typescript-native'] as const)(
+  '%s checks a program that adds to Call, and can write its declarations',
+  (compiler) => {
     const compilerOptions = { declaration: true, noEmit: false, outDir: 'out' };
-    expect(compile({ main }, { compiler, compilerOptions })).toEqual([0, '']);
+    expect(compile({ program }, { compiler, compilerOptions })).toEqual([0, '']);
   },
 );

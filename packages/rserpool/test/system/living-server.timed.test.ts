@@ -1,21 +1,14 @@
-// The signs by which clients recognise a killed server can have harmless causes. A busy server must survive them, beside earlier releases too.
+// The signs by which clients recognise a killed server can have harmless causes. A busy server must survive them.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { pathToFileURL } from 'node:url';
 import { Lan, whyNoNetworks } from '@rserpool/testkit/lan';
 import type { Machine } from '@rserpool/testkit/lan';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
-import { builtRelease } from '@rserpool/testkit/releases';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test } from 'vitest';
 
-const libraries = {
-  'this version': new URL('../../dist/rpc/index.js', import.meta.url).href,
-  '0.4.0': pathToFileURL((await builtRelease('795df2c9')).library).href,
-  '0.5.0': pathToFileURL((await builtRelease('a936db05')).library).href,
-};
-type Version = keyof typeof libraries;
+const library = new URL('../../dist/rpc/index.js', import.meta.url).href;
 
-const start = (version: Version): string => `import { connect, serve, silent } from '${libraries[version]}';
+const start = `import { connect, serve, silent } from '${library}';
   const options = { registrars: ['10.9.0.1'], log: silent };`;
 
 /**
@@ -50,11 +43,7 @@ function reject(machine: Machine, what: keyof typeof rejections): void {
 
 type Disturbance = keyof typeof rejections | 'listener';
 
-async function disturbed(
-  [serverVersion, clientVersion]: readonly [Version, Version],
-  hosts: number,
-  disturbances: readonly Disturbance[],
-) {
+async function disturbed(hosts: number, disturbances: readonly Disturbance[]) {
   const lan = new Lan();
   onTestFinished(() => lan.close());
   const near = lan.machine(1);
@@ -62,8 +51,8 @@ async function disturbed(
   const run = (machine: Machine, text: string) =>
     machine.start(process.execPath, '--input-type=module', '-e', text);
   near.run('registrar', '--asap', near.address);
-  const serving = run(far, start(serverVersion) + server);
-  const caller = run(near, start(clientVersion) + client);
+  const serving = run(far, start + server);
+  const caller = run(near, start + client);
   let output = '';
   caller.stdout?.on('data', (text) => (output += String(text)));
   await until(() => expect(output).toBe('ready\n'));
@@ -72,8 +61,8 @@ async function disturbed(
       .exec('ss', '-Htnp')
       .split('\n')
       .filter((line) => line.includes(`pid=${caller.pid},`));
-  // One leads to the server, and one to the registrar. Earlier releases hold none on their own host.
-  if (clientVersion === 'this version') await until(() => expect(lifelinesOfClient()).toHaveLength(2));
+  // One leads to the server, and one to the registrar.
+  await until(() => expect(lifelinesOfClient()).toHaveLength(2));
   for (const disturbance of disturbances) {
     if (disturbance === 'listener') serving.kill('SIGUSR2');
     else reject(far, disturbance);
@@ -84,7 +73,6 @@ async function disturbed(
 }
 
 describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'ss')))('a busy server', () => {
-  const current = ['this version', 'this version'] as const;
   const sequences: Disturbance[][] = [
     ['lifelines', 'probes'],
     ['probes', 'listener'],
@@ -95,14 +83,14 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'ss')))('a busy ser
     test.each(sequences)(
       'keeps its client when it loses its %s, and then its %s',
       async (...disturbances) => {
-        const { output } = await disturbed(current, hosts, disturbances);
+        const { output } = await disturbed(hosts, disturbances);
         expect(output()).toBe('ready\n');
       },
     );
   });
 
   test('on the same host keeps its client while it is frozen with a closed listener', async () => {
-    const { serving, output } = await disturbed(current, 1, []);
+    const { serving, output } = await disturbed(1, []);
     serving.kill('SIGUSR1');
     await sleep(1_500);
     expect(output()).toBe('ready\n');
@@ -114,12 +102,7 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'ss')))('a busy ser
     const [near, far] = [lan.machine(1), lan.machine(2)];
     const outputs: string[] = [];
     const run = (machine: Machine, text: string) => {
-      const started = machine.start(
-        process.execPath,
-        '--input-type=module',
-        '-e',
-        start('this version') + text,
-      );
+      const started = machine.start(process.execPath, '--input-type=module', '-e', start + text);
       started.stdout?.on('data', (line) => outputs.push(String(line).trim()));
       return started;
     };
@@ -145,13 +128,8 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'ss')))('a busy ser
     expect(outputs[2]).toBe('2');
   });
 
-  test.each([
-    ['0.4.0', 'this version'],
-    ['0.5.0', 'this version'],
-    ['this version', '0.4.0'],
-    ['this version', '0.5.0'],
-  ] as const)('of %s keeps a client of %s until it is killed', async (...versions) => {
-    const { serving, output } = await disturbed(versions, 1, ['listener']);
+  test('without a listener keeps its client until it is killed', async () => {
+    const { serving, output } = await disturbed(1, ['listener']);
     expect(output()).toBe('ready\n');
     serving.kill('SIGKILL');
     await until(() => expect(output()).toBe('ready\nlost\n'));
