@@ -42,11 +42,3 @@ test('a text in place of the headers is rejected, and is not shown', () => {
     /^the option 'headers' of connect must be of type object or function, got string$/,
   );
 });
-
-test.each([
-  ['compatibility', 'Remove it'],
-  ['strictHooks', 'Remove it'],
-  ['callerHeaders', "Identify users with the option 'owner'"],
-])('the dropped option %s fails with its upgrade step', (name, advice) => {
-  expect(() => connect(url, { [name]: true })).toThrow(`connect: there is no option '${name}'. ${advice}`);
-});

@@ -4,8 +4,6 @@ import { runInThisContext } from 'node:vm';
 import { until } from '@rserpool/testkit/until';
 import { transformSync } from 'esbuild';
 import { expect, test, vi } from 'vitest';
-import { Handlers } from '../../src/calls/server/handlers.ts';
-import { silent } from '../../src/rpc/index.ts';
 import { failureOf, servedPool } from '../calls-world.ts';
 import { testPool } from '../../src/rpc/testing.ts';
 
@@ -34,9 +32,11 @@ test('only chosen methods are callable', async () => {
   expect(await failureOf(order.markPaid())).toEqual(['unknown-method', false]);
 });
 
-const handlersOf = (source: string, target: string): Handlers => {
+type Adder = new () => { add(): number };
+
+const classOf = (source: string, target: string): Adder => {
   const { code } = transformSync(`${source}; return A`, { target, minify: target === 'es2022' });
-  return new Handlers('Pool', runInThisContext(`(() => { ${code} })()`), {}, silent);
+  return runInThisContext(`(() => { ${code} })()`) as Adder;
 };
 
 test.each([
@@ -45,16 +45,18 @@ test.each([
   ['class A extends Map { add() {} }', /base class Map/],
   ['class A { add = () => 1 }', /'add' holds a function/],
   ['class A { [Symbol("n")] = 0; add() {} }', /this.Symbol\(n\) is/],
-])('state that is hidden is refused, however it is compiled: %s', (source, message) => {
+])('state that is hidden is refused, however it is compiled: %s', async (source, message) => {
   for (const target of ['esnext', 'es2022', 'es2020'])
-    expect(() => handlersOf(source, target)).toThrow(message);
+    await expect(servedPool(classOf(source, target), { methods: ['add'] })).rejects.toThrow(message);
 });
 
-test('private methods, accessors and static fields hide no state', () => {
+test('private methods, accessors and static fields hide no state', async () => {
   const source =
     'class A { static #rate = 2; color = " #fff;"; get #n() { return A.#rate } #m() { return this.#n } add() { return this.#m() } }';
-  for (const target of ['esnext', 'es2022', 'es2020'])
-    expect(handlersOf(source, target).methods).toEqual(['add']);
+  for (const target of ['esnext', 'es2022', 'es2020']) {
+    const { pool } = await servedPool(classOf(source, target), { methods: ['add'] });
+    expect(await pool.session().add()).toBe(2);
+  }
 });
 
 test('looking at a client or a session makes no call', async () => {

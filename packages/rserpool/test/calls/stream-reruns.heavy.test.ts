@@ -48,7 +48,9 @@ describe('a stream that reads call.received', () => {
       const { pool, replace } = await servedPool<object>(kind === 'class' ? Meter : new Meter(), {
         mapItems: (item, { attempt }) => (item === 'c' && attempt === 1 ? never() : item),
       });
-      const meter = (kind === 'class' ? (pool as Pool<typeof Meter>).session() : pool) as Methods<Meter>;
+      const meter = (kind === 'class'
+        ? (pool as Pool<typeof Meter>).session()
+        : pool) as unknown as Methods<Meter>;
       expect(await all(meter.words(), (count) => count === 2 && replace('abort'))).toEqual(['a', 'b', 'z']);
     },
   );

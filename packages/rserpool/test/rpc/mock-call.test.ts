@@ -27,7 +27,9 @@ test('a handler and a hook take a Call with six members', async () => {
 });
 
 test('a mock adds only the members that its handler uses', async () => {
-  const step: StepFunction = async (name, run) => run({ key: `${mock.key}/${name}` } as Step);
+  const runStep = (name: string, act: (step: Pick<Step, 'key'>) => unknown): Promise<unknown> =>
+    Promise.resolve(act({ key: `${mock.key}/${name}` }));
+  const step = runStep as StepFunction;
   expect(await new Order().ship(undefined, { ...mock, step, context: { carrier: 'post' } })).toBe(
     'post key-1/ship',
   );

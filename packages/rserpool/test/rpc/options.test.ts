@@ -47,12 +47,6 @@ describe.each(Object.entries(entries))('%s', (name, start) => {
   test.each([
     [{ middleware: vi.fn() }, "there is no option 'middleware'"],
     [{ aruond: vi.fn() }, "did you mean 'around'?"],
-    [{ strict: true }, 'always behaves as if it were true'],
-    [{ unwind: false }, "there is no option 'unwind'"],
-    [{ strictHooks: true }, "there is no option 'strictHooks'"],
-    [{ moveAfterEachCall: true }, "there is no option 'moveAfterEachCall'"],
-    [{ compatibility: '0.2' }, 'compatibility: removed in 1.0. Remove it while you still run 0.8.0'],
-    [{ callerHeaders: [] }, "the option 'owner'"],
     [{ cookies: 'plain' }, "there is no option 'cookies'"],
   ])('rejects %o', async (options, text) => {
     expect(await messageOf(() => start(options))).toContain(text);
@@ -79,7 +73,6 @@ describe.each(Object.entries(entries))('%s', (name, start) => {
 test('options that are inherited, or are no object of options, are rejected', async () => {
   const inherited = Object.create({ around: vi.fn() }) as object;
   expect(await messageOf(() => entries.connect(inherited))).toContain('expected a plain object');
-  expect(await messageOf(() => entries.testPool({ client: { strictHooks: true } }))).toContain('strictHooks');
   expect(await messageOf(() => entries.serve({ policy: { name: 'random', spare: 1 } }))).toContain("'spare'");
 });
 

@@ -208,9 +208,11 @@ test('a Call is no parent, and has no checkpoints', async () => {
   const { pool: bank } = await servedPool({ charge: () => void charge() });
   const { pool } = await servedPool({
     pay: (_: undefined, call: Call) => bank.charge(undefined, { parent: call as never }),
-    commit: (_: undefined, call: Call) => call.checkpoint(),
+    commit: (_: undefined, call: Call) => (call.checkpoint as () => unknown)(),
   });
   expect((await errorOf(pool.pay())).message).toContain('expected a step, got a Call');
-  expect((await errorOf(pool.commit())).message).toContain("no 'checkpoint' in 'rserpool/rpc'");
+  expect((await errorOf(pool.commit())).message).toContain(
+    "no 'checkpoint'. Record progress with 'call.step'",
+  );
   expect(charge).not.toHaveBeenCalled();
 });
