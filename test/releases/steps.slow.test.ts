@@ -2,7 +2,7 @@
 import { until } from '@rserpool/testkit/until';
 import { Registrar, silent } from 'rserpool/rpc';
 import type { Call, CallError, Methods, ServeOptions, Step } from 'rserpool/rpc';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { releasedRpcVersions, rpcLibraries } from './libraries.ts';
 import type { RpcVersion } from './libraries.ts';
 
@@ -69,7 +69,7 @@ async function startShop(kind = 'class') {
   };
   const open = (version: RpcVersion) =>
     kind === 'class' ? connect(version).session() : connect<InstanceType<Cart>>(version);
-  return { keys, bank, serve, serveCarts, connect, open };
+  return { network, keys, bank, serve, serveCarts, connect, open };
 }
 
 const shapes = ['class', 'object'].flatMap((kind) =>
@@ -177,4 +177,13 @@ describe("what only a server of 0.8.0's root export begins, this tree continues:
     await server.abort();
     expect([await paid, couponCount, keys]).toEqual(['no-coupon', 1, [keys[0], keys[0]]]);
   });
+});
+
+test('a client warns of the tokens of a server of 0.8.0 that has no state key', async () => {
+  const { serveCarts, network } = await startShop();
+  await serveCarts('0.8.0 (root)', undefined, { key: undefined });
+  const log = vi.fn();
+  await using carts = rpcLibraries.today.connect<Cart>('carts', { ...network, log });
+  await carts.session().save();
+  expect(log).toHaveBeenCalledWith('warn', 'tokens without a key', expect.anything());
 });

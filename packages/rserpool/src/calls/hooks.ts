@@ -87,8 +87,7 @@ type Next = () => Promise<unknown>;
 type Hook<C> = (call: C, next: Next) => unknown;
 
 /** Makes one hook of several. The first one is the outermost. */
-export function nested<C>(hooks: Hook<C> | readonly Hook<C>[]): Hook<C> {
-  if (typeof hooks === 'function') return hooks;
+export function nested<C>(hooks: readonly Hook<C>[]): Hook<C> {
   return (call, last) =>
     hooks.reduceRight<Next>(
       (next, hook) => () => new Promise((resolve) => resolve(hook(call, next))),

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { CallError } from '../../src/rpc/index.ts';
 import type { Call } from '../../src/rpc/index.ts';
 import { deferred } from '../../../pool/src/waiting.ts';
@@ -34,6 +34,23 @@ test('deadline and cancellation reach the inner call of a step, and its effect i
   abort.abort();
   expect(await bought).toEqual(['aborted', undefined]);
   await until(() => hasPaid);
+});
+
+test('a step that was cancelled makes no further inner call', async () => {
+  const pay = vi.fn();
+  const bank = (await servedPool({ pay: () => void pay() })).pool;
+  const outcome = deferred<unknown>();
+  const buy = (_: undefined, call: Call): Promise<void> =>
+    call.step('pay', async (parent) => {
+      const cancelled = once(parent.signal, 'abort');
+      abort.abort();
+      await cancelled;
+      outcome.resolve(await failureOf(bank.pay(undefined, { parent })));
+    });
+  const abort = new AbortController();
+  const { pool } = await servedPool({ buy });
+  await failureOf(pool.buy(undefined, { key: 'order', signal: abort.signal }));
+  expect([await outcome.promise, pay.mock.calls.length]).toEqual([['aborted', false], 0]);
 });
 
 class Counter {

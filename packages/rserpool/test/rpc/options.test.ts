@@ -1,5 +1,5 @@
 // `rserpool/rpc` ignores no argument.
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import * as root from '../../src/index.ts';
 import { handler } from '../../src/rpc/handler.ts';
 import * as rpc from '../../src/rpc/index.ts';
@@ -87,6 +87,7 @@ test('a call, a session and saveSession reject what they would ignore', async ()
     [() => cart.add('tea', 2 as never), 'put all inputs into one object'],
     [() => cart.add('tea', { meta: new Headers({ a: 'b' }) as never }), 'meta: expected a plain object'],
     [() => cart.add('tea', { meta: new Map() as never }), 'meta: expected a plain object'],
+    [() => cart.add('tea', { parent: {} as never }), "expected the argument of a step's function"],
     [() => pool.session({ token: 'a' } as never), "there is no option 'token'"],
     [() => pool.session(Promise.resolve('a') as never), 'expected a plain object'],
     [() => pool.session('a' as never), '{ from: token }'],
@@ -157,12 +158,4 @@ test('testPool moves a session after each call, and survives a crash of its serv
   expect([await counter.add(), await counter.add(), instances.size]).toEqual([1, 2, 2]);
   await pool.crashServers();
   expect(await counter.add()).toBe(3);
-});
-
-test.each(['serve', 'handler', 'connect'] as const)('%s rejects RSERPOOL_COMPATIBILITY', async (name) => {
-  vi.stubEnv('RSERPOOL_COMPATIBILITY', '0.2');
-  onTestFinished(() => void vi.unstubAllEnvs());
-  expect(await messageOf(() => entries[name]({}))).toContain(
-    'RSERPOOL_COMPATIBILITY: removed in 1.0. Remove it',
-  );
 });

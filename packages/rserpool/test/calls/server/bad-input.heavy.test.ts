@@ -1,5 +1,6 @@
 // A client that writes the messages of calls itself, and makes mistakes.
 import { once } from 'node:events';
+import { readReply } from '@rserpool/call-engine';
 import { until } from '@rserpool/testkit/until';
 import { expect, test } from 'vitest';
 import { never } from '../../../../pool/src/waiting.ts';
@@ -24,8 +25,8 @@ class Counter {
 async function start(handlers: object = Counter, options: ServerOptions = {}) {
   const { pool, registrars } = await servedPool(handlers as typeof Counter, options);
   const stranger = await newUser([], { registrars, log: silent }).openSession('Pool');
-  const greet = async (): Promise<void> => {
-    const reply = await stranger.request(JSON.stringify(hello));
+  const greet = async (more = {}): Promise<void> => {
+    const reply = await stranger.request(JSON.stringify({ ...hello, ...more }));
     expect(JSON.parse(reply.text())).toMatchObject({ type: 'welcome', version: 6 });
   };
   return { pool, stranger, greet };
@@ -33,7 +34,7 @@ async function start(handlers: object = Counter, options: ServerOptions = {}) {
 
 test.each([
   ['text instead of a greeting', false, 'hello?'],
-  ['a greeting with a state that it does not have', false, JSON.stringify({ ...hello, state: 5 })],
+  ['a greeting without a name', false, JSON.stringify({ ...hello, session: undefined })],
   ['text after its greeting', true, 'hello?'],
   ['a call with a broken input', true, `${JSON.stringify(call)}\n{`],
   ['a call with a negative number', true, JSON.stringify({ ...call, id: -1 })],
@@ -76,4 +77,20 @@ test.each([
   })().catch(() => undefined); // the end of the test closes the session
   await until(() => isBlocked && sentBytes > limit * mebibyte);
   expect(sentBytes).toBeLessThan(limit * mebibyte + maxBufferedBytes);
+});
+
+test('a server gives signs of life, and sheds the calls that keep an acknowledgement from it', async () => {
+  const { stranger, greet } = await start();
+  await greet({ workingMs: 1 });
+  await stranger.send(JSON.stringify({ type: 'open', session: 1 }));
+  const types = new Set<string>();
+  void (async () => {
+    for await (const reply of stranger) {
+      types.add(String(readReply(reply)?.head.type));
+    }
+  })().catch(() => undefined); // the end of the test closes the session
+  const input = JSON.stringify('x'.repeat(500_000));
+  for (let id = 1; id <= 90; id++)
+    await stranger.send(`${JSON.stringify({ ...call, session: 1, id })}\n${input}`);
+  await until(() => expect([...types].sort()).toEqual(['error', 'progress', 'working']));
 });

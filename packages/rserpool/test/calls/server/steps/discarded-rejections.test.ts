@@ -1,6 +1,9 @@
 import { realProcess } from '@rserpool/transport';
 import { expect, test, vi } from 'vitest';
-import { newDiscardError } from '../../../../src/calls/server/steps/discarded-rejections.ts';
+import {
+  isCausedByDiscard,
+  newDiscardError,
+} from '../../../../src/calls/server/steps/discarded-rejections.ts';
 
 test("a discarded run's error is absorbed as a rejection, and reaches the process as an uncaught exception", () => {
   const emitter = realProcess as { emit: (event: string, ...args: unknown[]) => boolean };
@@ -18,4 +21,14 @@ test("a discarded run's error is absorbed as a rejection, and reaches the proces
   } finally {
     emitter.emit = emit;
   }
+});
+
+test("other rejections are no discarded run's, even if they cannot be read", () => {
+  const unreadable = Object.defineProperty(new Error(), 'cause', {
+    get() {
+      throw new Error('unreadable');
+    },
+  });
+  const reasons = [new Error('', { cause: newDiscardError() }), new Error(), 'text', unreadable];
+  expect(reasons.map((reason) => isCausedByDiscard(reason))).toEqual([true, false, false, false]);
 });
