@@ -1,6 +1,6 @@
 export { callFailures, diverged, failureOf } from './call-failures.ts';
 export type { CallFailure } from './call-failures.ts';
-export { callMessage, maxJournalBytes, readReply, renewalOf, streamWindow } from './call-messages.ts';
+export { callMessage, maxJournalBytes, readReply, renewalOf } from './call-messages.ts';
 export type { CallMeta, CallReply, CallRequest, CallStatus, Departure, Received } from './call-messages.ts';
 export { CallClient } from './client/call-client.ts';
 export type { PageRouting } from './call-messages.ts';
@@ -17,7 +17,7 @@ export type { JsonMeasure } from './json-measure.ts';
 export { MemoryBudget } from './memory-budget.ts';
 export type { InputBudgets } from './memory-budget.ts';
 export { CallScheduler, callLimitDefaults } from './server/call-scheduler.ts';
-export type { CallLimits, HeldSession } from './server/call-scheduler.ts';
+export type { CallLimits } from './server/call-scheduler.ts';
 export { CallServer } from './server/call-server.ts';
 export { graceMs } from './server/client-link.ts';
 export type { Journal, JournalCipher } from './server/journal.ts';
@@ -28,7 +28,7 @@ export type { CallService, RunningCall, ServedCall } from './server/served-call.
 export { callEndings } from './server/call-ending.ts';
 export type { CallEnding } from './server/call-ending.ts';
 export type { CallMeter, CallServerOptions, JournalCiphers } from './server/server-options.ts';
-export type { StateKey, StateSealing } from './server/state-cookies.ts';
+export type { StateSealing } from './server/state-cookies.ts';
 export { maxDepth as maxValueDepth } from './value-writer.ts';
 export { decodeText, encodeValue, maxValueBytes, sortedForm, textOfValue, withinLimit } from './values.ts';
 export type { EncodedValue } from './values.ts';
