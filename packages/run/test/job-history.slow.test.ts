@@ -222,7 +222,11 @@ describe.skipIf(lacks(missingLinux('/proc'), missingProgram('perl', 'git')))('a 
     sh('echo later >.log.sent');
     expect(await run('a c')).toMatchObject({
       ran: 'c',
-      told: [expect.stringContaining('unknown format'), expect.any(String)],
+      told: [
+        expect.stringContaining('unknown format'),
+        expect.stringContaining('does not make: job 2'),
+        expect.any(String),
+      ],
     });
     expect(readFileSync(join(directory, '.log.sent'), 'utf8')).toBe('later\n');
     sh('rm log');
