@@ -1,7 +1,10 @@
 // `CallError` as pages import it: the same class, with a type that cannot be extended.
 import { CallError as SharedCallError } from './call-error.ts';
 
-/** The error of a failed call, with its `code`, `message`, `data` and `done`. */
+/**
+ * The error of a failed call, with its `code`, `message`, `data` and `done`.
+ * @interface
+ */
 export type CallError = SharedCallError;
 
 /** A class cannot extend a constructor that returns a union, and the compiler's message then shows this name. */
