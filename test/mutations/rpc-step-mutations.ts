@@ -91,8 +91,8 @@ export const rpcStepMutations: readonly Mutation[] = [
   {
     name: 'step-starts-inside-step',
     broken: 'a step runs inside the function of another, which a replay skips',
-    ...inSteps('step-arguments'),
-    from: 'outer?.served === served',
+    ...inSteps('step-run'),
+    from: 'outer?.served === this.#context.served',
     to: 'false',
   },
   {

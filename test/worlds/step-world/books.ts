@@ -26,8 +26,6 @@ export class Job {
   readonly runs: Set<string>[] = [];
   /** The steps with a mistake that their server had to reject. */
   readonly rejectedSteps = new Set<string>();
-  /** The function of one of its steps has started another step, and waits for that until its run is over. */
-  hasNestedStep = false;
   /** Its call has neither a session nor a key. */
   isKeyless = false;
   /** A run has reached a step at a server that demands no key. */

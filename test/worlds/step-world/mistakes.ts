@@ -99,7 +99,6 @@ export class Mistakes {
   async #nest(call: Call, outer: string): Promise<void> {
     const name = `${outer} inner`;
     this.#note('nested steps', name);
-    this.#job.hasNestedStep = true;
     await call.step(name, () => this.#books.violation('steps-do-not-nest', this.#job, `'${name}' starts`));
   }
 

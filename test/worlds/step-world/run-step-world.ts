@@ -1,9 +1,7 @@
-import { graceMs } from '@rserpool/call-engine';
 import { sealOf } from '@rserpool/testkit';
 import { PoolWorld } from '@rserpool/world';
 import { runUntil } from './async-clock.ts';
 import { Books } from './books.ts';
-import type { Job } from './books.ts';
 import { Customer, watchCalls } from './customer.ts';
 import { drainTimeoutMs, poolOf, serviceOf } from './library.ts';
 import type { Call } from './library.ts';
@@ -98,14 +96,11 @@ class StepWorld {
   async #checkUnwinding(): Promise<void> {
     const books = this.#books;
     const { openRuns } = books;
-    // A cancelled run waits for its steps for a grace period, and one that has started another step does not end before that.
-    const limitMsOf = ({ hasNestedStep }: Job): number => unwindingMs + (hasNestedStep ? graceMs.alone : 0);
-    const limitMs = Math.max(0, ...Array.from(openRuns, ({ job }) => limitMsOf(job)));
     for (const run of openRuns)
-      run.host.setTimer(limitMsOf(run.job), () => {
+      run.host.setTimer(unwindingMs, () => {
         if (openRuns.has(run)) books.violation('discarded-runs-unwind', run.job, "its 'finally' has not run");
       });
-    await this.#runUntil(() => openRuns.size === 0 || books.failure !== undefined, limitMs + 1);
+    await this.#runUntil(() => openRuns.size === 0 || books.failure !== undefined, unwindingMs + 1);
   }
 
   async #shop(customer: Customer): Promise<void> {

@@ -6,7 +6,7 @@ import { Invocation, outsideHandler } from './invocation.ts';
 import type { InvocationOwner } from './invocation.ts';
 import type { CallFacts, Source } from './running-step.ts';
 import { StatusReporter } from './status-reporter.ts';
-import { enclosingStep } from './step-arguments.ts';
+import { enclosingStep } from './step-context.ts';
 import type { StepContext } from './step-context.ts';
 import type { StepDefinition } from './step-execution.ts';
 import { StepLog } from './step-log.ts';

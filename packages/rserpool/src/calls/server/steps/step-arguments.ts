@@ -1,5 +1,3 @@
-import { AsyncLocalStorage } from 'node:async_hooks';
-import type { ServedCall } from '@rserpool/call-engine';
 import { check, checkExactOptions, integer, milliseconds } from '@rserpool/pool/internal';
 import type { Checks } from '@rserpool/pool/internal';
 import type { StepOptions } from './step-types.ts';
@@ -12,9 +10,6 @@ const defaultKeyTtlMs = 24 * 3_600_000;
 
 export type CheckedStepOptions = StepOptions & { readonly keyTtlMs: number };
 
-/** The step whose function has started the running code. */
-export const enclosingStep = new AsyncLocalStorage<{ readonly served: ServedCall; readonly name: string }>();
-
 const stepOptionChecks: Checks<StepOptions> = {
   retries: integer(0),
   retryDelayMs: check(
@@ -26,12 +21,7 @@ const stepOptionChecks: Checks<StepOptions> = {
 };
 
 /** Checks the arguments of `call.step` or `call.stream`. @returns a copy of the options @throws Error that names the mistake */
-export function checkStepArguments(
-  served: ServedCall,
-  name: unknown,
-  action: unknown,
-  options: unknown,
-): CheckedStepOptions {
+export function checkStepArguments(name: unknown, action: unknown, options: unknown): CheckedStepOptions {
   if (typeof name === 'string' && action instanceof Promise)
     throw new TypeError(
       `step '${name}' got a promise instead of a function, so its work has started outside of the step. Pass '() => work()' instead of 'work()'.`,
@@ -39,11 +29,6 @@ export function checkStepArguments(
   if (typeof name !== 'string' || name.length > maxNameLength || typeof action !== 'function')
     throw new TypeError(`a step takes a name of up to ${maxNameLength} characters, and a function`);
   const owner = `step '${name}'`;
-  const outer = enclosingStep.getStore();
-  if (outer?.served === served)
-    throw new TypeError(
-      `${owner} starts inside the function of step '${outer.name}', which a replay skips. Group steps with an ordinary function instead.`,
-    );
   const checked = checkExactOptions<StepOptions>(owner, options ?? {}, stepOptionChecks, [], `${owner}: `);
   return { ...checked, keyTtlMs: checked.keyTtlMs ?? defaultKeyTtlMs };
 }

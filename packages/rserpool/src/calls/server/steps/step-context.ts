@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Journal, ServedCall } from '@rserpool/call-engine';
 import type { Cancellation } from '../cancellation.ts';
 import type { CallFacts } from './running-step.ts';
@@ -22,6 +23,9 @@ export interface StepContext {
   /** Runs one attempt of a step's function, through the tracing hook if there is one. */
   runFunction(step: StepDefinition, run: () => Promise<unknown>): Promise<unknown>;
 }
+
+/** The step whose function has started the running code. */
+export const enclosingStep = new AsyncLocalStorage<{ readonly served: ServedCall; readonly name: string }>();
 
 export type HandlerEnd = { readonly value: unknown } | { readonly thrown: unknown };
 

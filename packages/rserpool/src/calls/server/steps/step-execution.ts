@@ -98,6 +98,12 @@ export class StepExecution {
     state.resume();
   }
 
+  /** Ends the running attempt without waiting for its function, whose signal fires and whose result is ignored. */
+  failAttempt(error: Error): void {
+    this.#attempt?.fail(error);
+    this.#attempt?.step.interrupt(false, error);
+  }
+
   stopRetrying(): void {
     this.#retriesLeft = 0;
     if (this.#state.name === 'backing-off') this.#state.giveUp();
@@ -122,14 +128,10 @@ export class StepExecution {
 
   #startWork(): void {
     const { timeoutMs = Infinity } = this.definition.options;
-    const onTimeout = (): void => {
-      const error = new DOMException(
-        `timed out after ${timeoutMs} ms, which is its 'timeoutMs'`,
-        'TimeoutError',
+    const onTimeout = (): void =>
+      this.failAttempt(
+        new DOMException(`timed out after ${timeoutMs} ms, which is its 'timeoutMs'`, 'TimeoutError'),
       );
-      this.#attempt?.fail(error);
-      this.#attempt?.step.interrupt(false, error);
-    };
     const timer = timeoutMs < Infinity ? this.#owner.served.host.setTimer(timeoutMs, onTimeout) : undefined;
     this.#enter({ name: 'working', timer });
   }

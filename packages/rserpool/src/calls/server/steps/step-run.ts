@@ -11,6 +11,7 @@ import { decodeOutcome, rejectionOfErrorData } from './recorded-value.ts';
 import { ReplayQueue } from './replay-queue.ts';
 import type { Source } from './running-step.ts';
 import { checkStepArguments } from './step-arguments.ts';
+import { enclosingStep } from './step-context.ts';
 import type { HandlerEnd, RunResult, StepContext } from './step-context.ts';
 import type { StepDefinition, StepExecution, StepKind } from './step-execution.ts';
 import { StepExecutor } from './step-executor.ts';
@@ -329,9 +330,14 @@ export class StepRun implements ExecutorOwner {
     action: unknown,
     given: StepOptions | undefined,
   ): StepDefinition | undefined {
+    const outer = enclosingStep.getStore();
+    if (outer?.served === this.#context.served) {
+      this.#rejectNesting(name, outer.name);
+      return undefined;
+    }
     let options;
     try {
-      options = checkStepArguments(this.#context.served, name, action, given);
+      options = checkStepArguments(name, action, given);
     } catch (thrown) {
       this.halt(messageOf(thrown));
       return undefined;
@@ -348,6 +354,14 @@ export class StepRun implements ExecutorOwner {
     this.#names.add(name);
     this.#compare(`step '${name}'`);
     return this.startsSteps ? { kind, name, options } : undefined;
+  }
+
+  /** The outer function may wait for the inner step, which rejects only when the run is over. So the run cannot wait for that function. */
+  #rejectNesting(name: string, outerName: string): void {
+    const text = `step '${name}' starts inside the function of step '${outerName}', which a replay skips. Group steps with an ordinary function instead.`;
+    this.halt(text);
+    const outer = this.executor.active('step').find(({ definition }) => definition.name === outerName);
+    outer?.failAttempt(new TypeError(text));
   }
 
   #request(name: string, recorded: Outcome | undefined): Promise<Outcome> {
