@@ -131,10 +131,6 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     return this.head.left ?? Infinity;
   }
 
-  get hasTimedOut(): boolean {
-    return this.#tally.outcome === 'timeout';
-  }
-
   get cancelledAtMs(): number {
     return this.#cancelledAtMs;
   }

@@ -24,8 +24,6 @@ export interface ServedCall {
   readonly remainingMs: number;
   /** The time that the caller had left when it sent the call; may be Infinity. */
   readonly timeoutMs: number;
-  /** The caller has given up, and its timeout was the likely reason. */
-  readonly hasTimedOut: boolean;
   /** The property of the input that comes by {@link RunningCall.onPart}; empty for the input itself. */
   readonly upload: string | undefined;
   /** Items that this run may leave out. */
