@@ -349,14 +349,12 @@ const self: PoolElement = await serve('p', Cart, { methods: ['add'], load: () =>
 const watched = await serve('p', Cart, { methods: ['add'], around(_, next) { void watched.id; return next(); } });
 
 export const parentOf = (given: CallOptions): Step | undefined => given.parent;
-export const load: number = shared.load?.() ?? 0;
-export const meter: (() => number) | undefined = shared.load;
+export const load: number = (await shared.load?.()) ?? 0;
 export const { load: inferredMeter } = shared;
-export const measured = (value: ReturnType<NonNullable<ServeOptions['load']>>): number => value;
-interface Counted extends Call { step: number; stream?: boolean }
-await serve('p', { next: (_: undefined, call: Counted) => call.step + 1 }, {
+interface Counted extends Call { count: number }
+await serve('p', { next: (_: undefined, call: Counted) => call.count + 1 }, {
   methods: ['next'],
-  around: (call, next) => (((call as Counted).step = 1), next()),
+  around: (call, next) => (((call as Counted).count = 1), next()),
 });
 export const count = (call: Omit<Call, 'step'> & { step: number }): number => (call.step += 1);
 export const copied = <C extends Call>(call: C): Call => ({ ...call, attempt: 2 });
