@@ -146,6 +146,48 @@ describe.each(mixes)('a client of $client, from a server of $first to one of $se
   });
 });
 
+test("a step's call has the same key through a client of 0.8.0 in the same process", async () => {
+  const { serve, connect } = await startShop();
+  const payments = { charge: (_: { to: string; cents: number }, call: Call) => call.key };
+  await serve('today', 'payments', payments, { methods: ['charge'] });
+  let through: RpcVersion = 'today';
+  const orders = {
+    pay: (_: undefined, call: Call) =>
+      call.step('charge', (parent) =>
+        connect<typeof payments>(through, 'payments').charge({ to: 'shop', cents: 1 }, { parent }),
+      ),
+  };
+  await serve('today', 'orders', orders, { methods: ['pay'] });
+  const client = connect<typeof orders>('today', 'orders');
+  const key = await client.pay(undefined, { key: 'order' });
+  through = '0.8.0';
+  expect(await client.pay(undefined, { key: 'order' })).toBe(key);
+});
+
+test("a client holds the checkpoints of 0.8.0's root export, so their work is not repeated", async () => {
+  const { keys, bank, serve, connect } = await startShop();
+  const started: number[] = [];
+  class Batch {
+    doneCount = 0;
+
+    async work(_: undefined, call: Call): Promise<number> {
+      while (this.doneCount < 3) {
+        started.push(this.doneCount);
+        if (this.doneCount === 2) await bank(call);
+        this.doneCount++;
+        await (call.checkpoint as () => Promise<void>)();
+      }
+      return this.doneCount;
+    }
+  }
+  const server = await serve('0.8.0 (root)', 'batches', Batch, { methods: ['work'] });
+  const worked = connect<typeof Batch>('today', 'batches').session().work();
+  await until(() => keys.length > 0);
+  await serve('0.8.0 (root)', 'batches', Batch, { methods: ['work'] });
+  await server.abort();
+  expect([await worked, started]).toEqual([3, [0, 1, 2, 2]]);
+});
+
 describe("what only a server of 0.8.0's root export begins, this tree continues:", () => {
   test.each(['pay', 'deliver'] as const)('steps without a session or a key, in %s', async (method) => {
     const { keys, serveCarts, open } = await startShop('object');
@@ -156,6 +198,19 @@ describe("what only a server of 0.8.0's root export begins, this tree continues:
     await server.abort();
     expect([await ordered, keys]).toEqual(['paid 1', [keys[0], keys[0]]]);
   });
+
+  test.each(['class', 'object'])(
+    "a journal without a state key, if the key list has 'none': %s",
+    async (kind) => {
+      const { keys, bank, serveCarts, open } = await startShop(kind);
+      const server = await serveCarts('0.8.0 (root)', bank, { key: undefined });
+      const ordered = buy(open('today'), 'pay', kind === 'class' ? {} : { key: 'order' });
+      await until(() => keys.length > 0);
+      await serveCarts('today', bank, { key: `${'5e'.repeat(32)},none` });
+      await server.abort();
+      expect([await ordered, keys]).toEqual(['paid 1', [keys[0], keys[0]]]);
+    },
+  );
 
   test('a journal with a subclass of CallError', async () => {
     const { keys, bank, serve, connect } = await startShop();

@@ -39,6 +39,11 @@ class Meter {
       yield await Promise.resolve(at);
     }
   }
+  /** It overwrites the price before it reads that. */
+  async *billAt(price: number): AsyncGenerator<number> {
+    this.price = price;
+    yield* this.bill();
+  }
 }
 
 describe('a stream that reads call.received', () => {
@@ -89,6 +94,13 @@ test('a second run that would make other changes for the same items fails, and c
   const items = all(meter.bill(), (count) => count === 2 && meter.raise().then(() => replace('abort')));
   await expect(items).rejects.toMatchObject({ code: 'stream-diverged' });
   expect(await meter.view()).toBe('');
+});
+
+test('a second run may overwrite a field that another call has changed since', async () => {
+  const { pool, replace } = await servedPool(Meter);
+  const meter = pool.session();
+  const items = all(meter.billAt(7), (count) => count === 2 && meter.raise().then(() => replace('abort')));
+  expect([await items, await meter.view()]).toEqual([[0, 1, 2], '777']);
 });
 
 test('a stream that runs again at a new version does not make a field of its setter', async () => {
