@@ -5,7 +5,7 @@ import type { PageSession } from './page-session.ts';
 import { sameWhole } from './protocol.ts';
 import type { PageRequest } from './protocol.ts';
 import { wholePart } from './stored-entry.ts';
-import type { OpenSteps, StoredCall } from './stored-entry.ts';
+import type { Head, OpenSteps, StoredCall } from './stored-entry.ts';
 
 /**
  * Why a call is made.
@@ -22,6 +22,8 @@ interface RecordParts {
   readonly hasState: boolean;
   readonly purpose: CallPurpose;
   readonly call: StoredCall;
+  /** Fires when the call has ended. The session's next change then invalidates its checkpoint. */
+  readonly ended: AbortSignal;
 }
 
 /** What one call reads from its session's entry, and writes to it. It writes only in the call's turn, and never over another call's change. */
@@ -29,6 +31,8 @@ export class CallRecord {
   readonly #parts: RecordParts;
   readonly #session: PageSession;
   readonly #removals: number;
+  /** Identifies the call in the entry's checkpoint. */
+  readonly #signature: string;
   /** Defined if the session had no entry when the call was made. */
   readonly #marker: string | undefined;
   #reader = randomName();
@@ -45,6 +49,7 @@ export class CallRecord {
   constructor(parts: RecordParts) {
     this.#parts = parts;
     this.#session = parts.session;
+    this.#signature = `${parts.call.method} ${parts.call.input}`;
     this.#removals = parts.session.removals;
     this.#marker = parts.session.entry.ensureMarker();
   }
@@ -69,12 +74,17 @@ export class CallRecord {
 
   /** Called in the call's first turn. */
   begin(): void {
-    const { steps } = this.#session.entry.head;
+    const session = this.#session;
+    const { call, position, steps } = session.entry.head;
     if (this.#parts.purpose === 'finish' && steps?.reader !== undefined) {
       this.#ownsJournal = true;
       this.#hasReaderLeft = true;
       this.#reader = steps.reader;
       this.#position = steps.leftAt;
+    } else if (session.checkpointed === undefined && call === this.#signature) {
+      // An earlier page has left a checkpoint of the same call.
+      session.checkpointed = this.#parts.ended;
+      this.#position = position;
     }
   }
 
@@ -194,12 +204,21 @@ export class CallRecord {
     const { head } = session.entry;
     const isEnd = result !== undefined || error !== undefined;
     const isChange = update.changed === true || update.finished === true || opens !== undefined;
+    const isCheckpoint = !isEnd && opens === undefined && !this.#ownsJournal && Boolean(this.#position);
     const isKeySpent = error !== undefined || (isEnd && update.item === undefined);
     const token = update.token?.replace(sameWhole, this.#whole) ?? head.token;
     const steps = this.#stepsAfter(update);
+    const checkpoint = isCheckpoint
+      ? { call: this.#signature, position: this.#position }
+      : this.#otherCheckpoint(isChange);
 
-    session.write({ token: isKeySpent ? token + spent : token, steps }, isChange, opens === 'new');
+    session.write(
+      { ...checkpoint, token: isKeySpent ? token + spent : token, steps },
+      isChange,
+      opens === 'new',
+    );
     if (update.token !== undefined) this.#whole = wholeOf(token);
+    if (isCheckpoint) session.checkpointed = this.#parts.ended;
     if (isChange) this.#changes = session.changes;
     this.#ownsJournal = steps?.reader === this.#reader;
   }
@@ -215,6 +234,14 @@ export class CallRecord {
       reader: this.#reader,
       leftAt: this.#hasReaderLeft ? this.#position : undefined,
     };
+  }
+
+  /** Another call's checkpoint stays valid while that call runs in this page, or until the state changes. */
+  #otherCheckpoint(isChange: boolean): Pick<Head, 'call' | 'position'> {
+    const { entry, checkpointed } = this.#session;
+    const { call, position } = entry.head;
+    const isRunning = checkpointed?.aborted === false;
+    return call !== this.#signature && (isRunning || !isChange) ? { call, position } : {};
   }
 
   #continues(stored: StoredCall): boolean {

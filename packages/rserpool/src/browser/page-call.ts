@@ -202,6 +202,7 @@ export class PageCall implements CallOutput {
       hasState: session !== undefined,
       purpose,
       call,
+      ended,
     });
     return this.#record;
   }

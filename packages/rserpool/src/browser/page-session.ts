@@ -35,6 +35,8 @@ export class PageSession {
   readonly entry: StoredEntry;
   /** Counts the changes of the state, whoever has made them. */
   changes = 0;
+  /** Tells when the call of the stored checkpoint has stopped; undefined if another session or page has made it. */
+  checkpointed: AbortSignal | undefined;
   readonly #name: string;
   readonly #shared: Shared;
   readonly #locks: Locks | undefined;
@@ -102,6 +104,7 @@ export class PageSession {
     this.entry.read();
     const { head } = this.entry;
     if (head !== before && versionOf(head) !== versionOf(before)) this.changes++;
+    if (head.position !== before.position) this.checkpointed = undefined;
   }
 
   write(head: Head, isChange = false, beginsJournal = false): void {
@@ -133,7 +136,7 @@ export class PageSession {
   #beginFrom(from: string): void {
     const head = this.entry.parse(from);
     const [, token = head.token, journal] = tokenWithJournal.exec(head.token) ?? [];
-    const bare = { token };
+    const bare = { ...head, token, steps: undefined };
     if (head.steps)
       throw new TypeError(
         "from: expected a token from 'save', got a storage entry, which lacks the journal of its unfinished call",

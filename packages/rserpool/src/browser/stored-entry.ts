@@ -23,6 +23,12 @@ export interface OpenSteps {
 export interface Head {
   /** Empty until a relay has given it one. */
   readonly token: string;
+  /**
+   * A call that has made a checkpoint at a server of 0.8.0, and has not ended: its method with its input, and its position. Without them,
+   * repeating the call after a reload would give it new idempotency keys.
+   */
+  readonly call?: string | undefined;
+  readonly position?: string | undefined;
   readonly steps?: OpenSteps | undefined;
 }
 
@@ -43,12 +49,8 @@ interface BrowserStorage extends SessionStore {
 }
 
 /**
- * A session in a storage (docs/reference/formats/calls.md). The entry `NAME` has the token in its first line and the open steps in its
- * fourth, and writing it commits. What is large and seldom changes stands beside it: the whole cookie in the side entry `#a` or `#b`, and
- * the journal in `#0` and following.
- *
- * In a stored entry with a checkpoint, the second and third line hold a call and its position. The token has the checkpoint's state, so
- * those lines are skipped, and written empty.
+ * A session in a storage (docs/reference/formats/calls.md). The entry `NAME` has a line for each member of the head, and writing it commits. What
+ * is large and seldom changes stands beside it: the whole cookie in the side entry `#a` or `#b`, and the journal in `#0` and following.
  */
 export class StoredEntry {
   head: Head = { token: '' };
@@ -71,8 +73,7 @@ export class StoredEntry {
 
   /** Differs after each write. It names a lock, so a tab of 0.8.0 must get the same text. */
   get stamp(): string {
-    const { token, steps } = this.head;
-    const [, , position] = this.#text.split('\n');
+    const { token, position, steps } = this.head;
     const parts = token.split('.').map((part) => part.slice(0, tailLength) + part.slice(-tailLength));
     return [this.#name, parts, position, steps?.reader, steps?.leftAt, this.journal.length].join();
   }
@@ -112,14 +113,14 @@ export class StoredEntry {
   }
 
   parse(text: string): Head {
-    const [first = '', , , steps] = text.trim().split('\n');
+    const [first = '', call, position, steps] = text.trim().split('\n');
     const token = first.replace(/#[ab]/, (slot) => this.#get(slot));
-    return { token, steps: steps ? (JSON.parse(steps) as OpenSteps) : undefined };
+    return { token, call, position, steps: steps ? (JSON.parse(steps) as OpenSteps) : undefined };
   }
 
   /** If the storage throws, nothing has changed. @param beginsJournal drops the segments so far, as a head without steps does */
   write(head: Head, beginsJournal = false): void {
-    const { steps } = head;
+    const { call, position, steps } = head;
     // A token whose call is unfinished has the version `s2`, also without its segments.
     const token = head.token.replace(/^s[12]\./, steps ? 's2.' : 's1.');
     const [last = ''] = /^s\d\.#[ab]/.exec(this.#text) ?? [];
@@ -132,7 +133,7 @@ export class StoredEntry {
     if (!this.#text && this.#isOfBrowser) this.#set('#id', String(Math.random()));
     if (this.#isOfBrowser && !this.hasId) this.#set('#id', '');
     let slot = '';
-    const isInCall = steps !== undefined && token.startsWith('s3');
+    const isInCall = !!(steps ?? position) && token.startsWith('s3');
     if (this.#hasSideEntries && (isInCall || token.length > maxInlineLength)) {
       const isThere = last && whole === wholePart.exec(this.head.token)?.[2];
       slot = isThere ? last.slice(-2) : last.endsWith('a') ? '#b' : '#a';
@@ -140,7 +141,7 @@ export class StoredEntry {
     }
     const first = slot ? token.replace(wholePart, `$1${slot}${whole.slice(-tailLength)}`) : token;
     if (beginsJournal) this.#dropJournal();
-    this.#set('', [first, '', '', JSON.stringify(steps)].join('\n').trimEnd());
+    this.#set('', [first, call, position, JSON.stringify(steps)].join('\n').trimEnd());
     this.#text = this.#get('');
     this.head = { ...head, token };
     if (!steps) this.#dropJournal();

@@ -1,6 +1,7 @@
 // What pages and relays make of the other side's format, and of stored entries.
+import { until } from '@rserpool/testkit/until';
 import { expect, test, vi } from 'vitest';
-import { overloadedType, requestType } from '../../src/browser/protocol.ts';
+import { eventType, overloadedType, requestType } from '../../src/browser/protocol.ts';
 import { appOf, failureOf, itemsOf, url } from '../web-app.ts';
 import type { Send } from '../web-app.ts';
 
@@ -71,4 +72,25 @@ test('a stored entry with a checkpoint opens with its state, and loses those lin
   storage.set(url, [storage.get(url), 'add "cup"', position].join('\n'));
   expect(await open().session({ storage }).add('cup')).toBe(2);
   expect(storage.get(url)).not.toContain('\n');
+});
+
+test('a checkpoint of a server of 0.8.0 is stored, and a page that repeats the call continues there', async () => {
+  const { open, storage, send } = appOf(1);
+  await open().session({ storage }).add('tea');
+  const position = JSON.stringify({ attempts: 1, items: 0, hasCheckpoint: true, key: 'first' });
+  const event = `data: ${JSON.stringify({ token: storage.get(url), changed: true, position })}\n\n`;
+  const body = new ReadableStream({ start: (stream) => stream.enqueue(Buffer.from(event)) });
+  const page = open({
+    fetch: () => Promise.resolve(new Response(body, { headers: { 'content-type': eventType } })),
+  });
+  const interrupted = failureOf(page.session({ storage }).add('cup'));
+  await until(() => storage.get(url)?.includes('first'));
+  const reloaded = new Map(storage);
+  await page.close();
+  await interrupted;
+  for (const [name, text] of reloaded) storage.set(name, text);
+
+  const fetch = vi.fn(send);
+  await Promise.allSettled([open({ fetch }).session({ storage }).add('cup')]);
+  expect(JSON.parse(fetch.mock.calls[0]?.[1].body as string)).toMatchObject({ position });
 });
