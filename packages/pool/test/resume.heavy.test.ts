@@ -123,6 +123,9 @@ test("a misspelling of 'from', 'position' or 'resumable' is an error", async () 
   const { open } = await startCommitPool();
   await expect(open(sessionOptions)).rejects.toThrow("did you mean 'from'?");
   await expect((await open()).request('a', requestOptions)).rejects.toThrow("did you mean 'position'?");
+  const session = await open();
+  await session.send('a', { offset: 1 } as object); // its warning must not hide the error
+  expect(() => session.send('a', requestOptions)).toThrow("did you mean 'position'?");
 });
 
 test.each(['saved', 'resumed'])('an invalid position sends nothing in a %s session', async (kind) => {
@@ -364,7 +367,6 @@ test('a token without commits is an error, and no new session', async () => {
 
 test.each([
   [7, 'its second argument must be an object'],
-  [{ postion: 7 }, "it has no option 'postion'"],
   [{ offset: 7 }, "it has no option 'offset'"],
   [{ data: new Uint8Array(1), streamId: 0, payloadProtocolId: 0 }, undefined],
   [{ position: 7, more: 1 }, undefined],

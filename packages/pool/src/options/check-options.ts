@@ -171,14 +171,21 @@ export const addressList = listOf("addresses like ['10.0.0.1:3863']", address);
 /** A misspelt option is an error, since its default would hold in its place. */
 function unknownOption(owner: string, name: string, known: readonly string[], spare: SpareOptions): void {
   rejectRemovedOption(name);
-  const meant = meantName(name, known);
+  rejectMisspelling(owner, name, known);
   const shown = looksSecret(name) ? '…' : name;
-  if (meant === undefined && spare === 'warn') return ignoreSpare(owner, shown);
-  const text =
-    meant === undefined
-      ? `${owner}: there is no option '${shown}'. Remove it; the options are in docs/reference/options.md.`
-      : `${owner}: there is no '${name}'; did you mean '${meant}'?`;
+  if (spare === 'warn') return ignoreSpare(owner, shown);
+  const text = `${owner}: there is no option '${shown}'. Remove it; the options are in docs/reference/options.md.`;
   throw new RSerPoolError(ErrorCode.invalidArgument, text);
+}
+
+/** @throws RSerPoolError invalid-argument if this unknown name is close to a known one */
+export function rejectMisspelling(owner: string, name: string, known: readonly string[]): void {
+  const meant = meantName(name, known);
+  if (meant === undefined) return;
+  throw new RSerPoolError(
+    ErrorCode.invalidArgument,
+    `${owner}: there is no '${name}'; did you mean '${meant}'?`,
+  );
 }
 
 export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
