@@ -69,7 +69,7 @@ describe('a stored log', () => {
     expect((await resume('linked.tsv', linked)).error?.split('\n')).toEqual([
       '[invalid-argument] --joblog: linked.tsv has 1 failed job that this command line does not make, and so would not repeat:',
       '  job 3: echo c-1; test c != c',
-      'To repeat such jobs, add their values to the command line. To give them up, delete their lines from the log, or use another --joblog',
+      'To repeat such jobs, run the command line that made them. To give them up, delete their lines from the log, or use another --joblog',
     ]);
     expect(await resume('linked.tsv', [...linked, '1'])).toEqual({
       commands: ['echo c-1; test c != c'],
@@ -82,7 +82,7 @@ describe('a stored log', () => {
     expect(await resume('untrimmed.tsv', words, { colsep: ',', hasHeader: true })).toEqual({
       commands: ['echo a; test 1 != 2', 'echo b; test 2 != 2'],
       told: [
-        "untrimmed.tsv also has 2 jobs that this command line does not make: for example job 1: echo ' a'; test 1 != 2",
+        "untrimmed.tsv also has 2 jobs that this command line does not make: for example the failed job 2: echo ' b'; test 2 != 2",
       ],
     });
   });
@@ -181,7 +181,23 @@ describe('the run goes on', () => {
   ])('after the command %s was corrected', async (failed, words, command) => {
     expect(await resume(logOf([1, 127, failed]), words)).toEqual({
       commands: [command],
-      told: mentions(`job 1: ${failed}`),
+      told: mentions(`the failed job 1: ${failed}`),
+    });
+  });
+
+  test('after a mistake in the command was undone', async () => {
+    const log = logOf([1, 0, 'echo a'], [1, 127, 'ecko a']);
+    expect(await resume(log, ['echo', ':::', 'a', 'b'])).toEqual({
+      commands: ['echo b'],
+      told: mentions('the failed job 1: ecko a'),
+    });
+  });
+
+  test('with values that are grouped differently', async () => {
+    const log = logOf([1, 1, 'm a'], [2, 1, 'm b']);
+    expect(await resume(log, ['m', ':::', 'a', 'b'], { grouping: { rows: 2 } })).toEqual({
+      commands: ['m a b'],
+      told: [],
     });
   });
 

@@ -1,7 +1,7 @@
 // Finds orphans: jobs that a job log has, and the command line no longer makes.
 //
 // A log may serve several command lines, and lists of values may shrink, so an orphan that has succeeded is only mentioned. One that has
-// failed stops the run, which would otherwise report success for unfinished work, unless a new job has replaced it under its number.
+// failed stops the run, which would otherwise report success for unfinished work, unless another job has replaced it under its number.
 import { statSync } from 'node:fs';
 import { setImmediate as breathe } from 'node:timers/promises';
 import { wrongInput } from '../errors.ts';
@@ -57,6 +57,8 @@ class Orphans {
   readonly #made = new TextTable();
   /** By command: whether its last line in the log has succeeded (1) or failed (0). */
   readonly #outcomes = new TextTable();
+  /** The commands that the log has under the numbers of `#failures`, as `NUMBER COMMAND`. */
+  readonly #numbered = new TextTable();
   /** By job number: its last line, if that has failed. Empty if the run does not repeat failed jobs. */
   readonly #failures = new Map<number, LoggedJob>();
 
@@ -65,9 +67,13 @@ class Orphans {
     this.#tell = tell;
     if (skipsFailed) return;
     for (const line of this.#lines()) {
-      this.#outcomes.set(line.command, Number(line.hasSucceeded));
       if (line.hasSucceeded) this.#failures.delete(line.seq);
       else this.#failures.set(line.seq, line);
+    }
+    if (!this.hasFailures) return;
+    for (const { seq, command, hasSucceeded } of this.#lines()) {
+      this.#outcomes.set(command, Number(hasSucceeded));
+      if (this.#failures.has(seq)) this.#numbered.set(`${seq} ${command}`, 0);
     }
   }
 
@@ -78,9 +84,12 @@ class Orphans {
   onJob(job: Job): void {
     const commands = loggedForms(job);
     for (const command of commands) this.#made.set(command, 0);
-    // That is how a corrected command or value arrives. A job that has only moved to this number replaces nothing.
-    if (this.#failures.has(job.seq) && !commands.some((command) => this.#outcomes.has(command)))
-      this.#failures.delete(job.seq);
+    if (!this.#failures.has(job.seq)) return;
+    // A corrected command or value replaces the failed job. A job that has only moved here from another number does not.
+    const hasMoved = commands.some(
+      (command) => this.#outcomes.has(command) && !this.#numbered.has(`${job.seq} ${command}`),
+    );
+    if (!hasMoved) this.#failures.delete(job.seq);
   }
 
   /** The command line has made all its jobs. @throws RSerPoolError invalid-argument if a failed job was not among them */
@@ -89,19 +98,25 @@ class Orphans {
       ({ command }) => !this.#made.has(command) && this.#outcomes.get(command) === 0,
     );
     if (dropped.length > 0) throw wrongInput(failedText(this.#jobLog, dropped));
-    let first: LoggedJob | undefined;
+    this.#mentionOrphans();
+  }
+
+  /** The example is a failed job, if there is one. */
+  #mentionOrphans(): void {
+    let example: LoggedJob | undefined;
     let count = 0;
     const counted = new TextTable();
+    const hasFailed = ({ command }: LoggedJob): boolean => this.#outcomes.get(command) === 0;
     for (const line of this.#lines()) {
       if (this.#made.has(line.command) || counted.has(line.command)) continue;
       counted.set(line.command, 0);
-      first ??= line;
+      if (example === undefined || (hasFailed(line) && !hasFailed(example))) example = line;
       count++;
     }
-    if (first === undefined) return;
-    const example = `${count === 1 ? '' : 'for example '}${jobText(first)}`;
+    if (example === undefined) return;
+    const shown = `${count === 1 ? '' : 'for example '}${hasFailed(example) ? 'the failed ' : ''}${jobText(example)}`;
     this.#tell(
-      `${this.#jobLog} also has ${countText(count, 'job')} that this command line does not make: ${example}`,
+      `${this.#jobLog} also has ${countText(count, 'job')} that this command line does not make: ${shown}`,
     );
   }
 
@@ -120,7 +135,7 @@ function failedText(jobLog: string, failed: readonly LoggedJob[]): string {
     `--joblog: ${jobLog} has ${countText(failed.length, 'failed job')} that this command line does not make, and so would not repeat:`,
     ...named.map((line) => `  ${jobText(line)}`),
     ...(failed.length > named.length ? [`  and ${failed.length - named.length} more`] : []),
-    'To repeat such jobs, add their values to the command line. To give them up, delete their lines from the log, or use another --joblog',
+    'To repeat such jobs, run the command line that made them. To give them up, delete their lines from the log, or use another --joblog',
   ].join('\n');
 }
 
