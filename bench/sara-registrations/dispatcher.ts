@@ -47,7 +47,7 @@ new PerformanceObserver((list) => {
 process.on('message', (order) => {
   // Makes V8 begin a full collection in its usual way, in steps. gc() would do it all at once.
   if (order === 'collect') Buffer.allocUnsafeSlow(2 ** 29);
-  const { role, isStandbyReady = false, servers, registrations = 0, load } = dispatcher.status;
+  const { role, isStandbyReady, servers, registrations, load } = dispatcher.status;
   const counts = { takeovers, servers: servers.length, registrations, calls: dispatcher.calls.length };
   const costs = { load, heapMiB: process.memoryUsage().heapUsed / 2 ** 20, turnCpuMs, collectorMs };
   process.send?.({

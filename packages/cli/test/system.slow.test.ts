@@ -178,8 +178,16 @@ describe('a registrar, two elements and their users', () => {
       pool: 'SipServers',
       load: 0,
       servers: [],
+      isStandbyReady: false,
+      address: '127.0.0.1:5060',
       streams: 0,
+      registrations: 0,
+      registrationsByServer: {},
+      subscriptions: 0,
+      abandonedCalls: 0,
       refused,
+      dropped: {},
+      ended: {},
     } as const;
     const ofDispatcher = listOf(await dispatcherMetrics(() => nothing).metrics());
     expect(ofDispatcher.length).toBeGreaterThan(5);

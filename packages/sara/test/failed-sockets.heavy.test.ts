@@ -185,9 +185,7 @@ describe('a dispatcher', () => {
       start({ ...options, partner: { ...partner, id: 1, listen: one, address: two } }),
       start({ ...options, partner: { ...partner, id: 2, listen: two, address: one } }),
     ]);
-    await until(() =>
-      pair.every(({ status }) => status.isStandbyReady === true && status.servers.length > 0),
-    );
+    await until(() => pair.every(({ status }) => status.isStandbyReady && status.servers.length > 0));
     const [active, standby] = pair[0].status.role === 'active' ? pair : [pair[1], pair[0]];
     const repair = failSockets('EMFILE', options.address.port);
     // It may first stand by for another reason, and then take over again: the partner's last heartbeat can arrive after one of its connections

@@ -84,7 +84,7 @@ test('a checkpoint of a server of 0.8.0 is stored, and a page that repeats the c
     fetch: () => Promise.resolve(new Response(body, { headers: { 'content-type': eventType } })),
   });
   const interrupted = failureOf(page.session({ storage }).add('cup'));
-  await until(() => storage.get(url)?.includes('first'));
+  await until(() => storage.get(url)?.includes('first') === true);
   const reloaded = new Map(storage);
   await page.close();
   await interrupted;

@@ -254,8 +254,7 @@ export class Service {
    */
   #lostAddress(): string | undefined {
     const partnership = this.#context.partnership();
-    const isPartnerServing =
-      partnership?.partner.state === 'active' && partnership.isPartnerListening !== false;
+    const isPartnerServing = partnership?.partner.state === 'active' && partnership.isPartnerListening;
     const isWaiting =
       this.obstacle !== undefined && !isPartnerServing && this.#idleChecks < idleChecksUntilTurn;
     return isWaiting || this.#misses >= missesUntilLost ? this.#missingAddress() : undefined;

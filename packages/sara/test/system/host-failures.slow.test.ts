@@ -90,7 +90,7 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft')))('a dispatcher', (
     const [first, second] = site.machines;
     removeInterface(second);
     await standby.line('cannot take calls', 'stderr');
-    await until(() => stateOf(first).isStandbyReady === false);
+    await until(() => !stateOf(first).isStandbyReady);
     active.kill('SIGKILL');
     expect(stateOf(second)).toMatchObject({ role: 'starting', isStandbyReady: false });
     site.restoreInterface(second);
@@ -116,7 +116,7 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft')))('a dispatcher', (
     await site.call();
     expect(stateOf(second).isStandbyReady).toBe(false);
     rmSync(broken);
-    await until(() => stateOf(second).isStandbyReady === true && !hasAddress(first));
+    await until(() => stateOf(second).isStandbyReady && !hasAddress(first));
   });
 
   test('follows an address that something else moves', async () => {
@@ -133,7 +133,7 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft')))('a dispatcher', (
     site.server.ip('neighbour', 'flush', 'to', address); // keepalived would announce the address
     await standby.event('active');
     await site.call();
-    await until(() => stateOf(second).isStandbyReady === true);
+    await until(() => stateOf(second).isStandbyReady);
   });
 
   test('that is killed keeps its rules until its address has gone, even during a renewal', async () => {

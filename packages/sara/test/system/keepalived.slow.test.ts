@@ -34,7 +34,7 @@ function startKeepalived(site: Site, machine: Machine, configuration: string): (
 async function settled({ machines }: Site): Promise<0 | 1> {
   const isSettled = (machine: Machine): boolean => {
     const { role, isStandbyReady } = stateOf(machine);
-    return isStandbyReady === true && role === (hasAddress(machine) ? 'active' : 'standby');
+    return isStandbyReady && role === (hasAddress(machine) ? 'active' : 'standby');
   };
   await until(() => machines.every(isSettled));
   return hasAddress(machines[0]) ? 0 : 1;

@@ -98,7 +98,8 @@ type InstanceOf<H> = { unknown: unknown; [known: number]: H extends new () => in
 type KeyOf<H> = H extends new () => unknown ? any : 'unknown';
 
 /** The options of `PoolElement.register` that `serve` sets itself. */
-type OwnElementOption = 'pool' | 'serve' | 'service' | 'cookies';
+const ownElementOptions = ['pool', 'serve', 'service', 'cookies'] as const;
+type OwnElementOption = (typeof ownElementOptions)[number];
 
 /** Options of {@link serve}. Only `methods` is required. */
 export interface ServeOptions<H = object, Context = never>
@@ -186,13 +187,11 @@ const schemas: Check = (value, what) => {
   return value;
 };
 
-const {
-  pool: _pool,
-  serve: _serve,
-  service: _service,
-  cookies: _cookies,
-  ...elementChecks
-} = poolElementChecks;
+const isPassedOn = ([name]: [string, unknown]): boolean => !ownElementOptions.some((own) => own === name);
+const elementChecks = Object.fromEntries(Object.entries(poolElementChecks).filter(isPassedOn)) as Omit<
+  typeof poolElementChecks,
+  OwnElementOption
+>;
 
 /** @internal */
 export const serveChecks: Checks<ServeOptions<object, unknown>> = {
