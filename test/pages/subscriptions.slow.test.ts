@@ -65,8 +65,8 @@ async function readInChromium(registrar: string, start: number): Promise<Feeds> 
   const feeds: Feeds = { live: [], stored: [] };
   await tab.exposeFunction('show', (feed: keyof Feeds, item: string) => feeds[feed].push(item));
   await tab.goto(origin, { timeout: 0 });
-  await tab.evaluate(`import('/client.js').then(({ connectRpc }) => {
-    const shop = connectRpc('http://127.0.0.1:${port}/v1/calls/shop');
+  await tab.evaluate(`import('/client.js').then(({ connect }) => {
+    const shop = connect('http://127.0.0.1:${port}/v1/calls/shop');
     for (const [feed, stream] of [['live', shop.onSale()], ['stored', shop.salesFrom(${start})]])
       (async () => { for await (const item of stream) await show(feed, item); })().catch((error) => show(feed, String(error)));
   })`);
