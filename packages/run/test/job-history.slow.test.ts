@@ -208,7 +208,7 @@ describe.skipIf(lacks(missingLinux('/proc'), missingProgram('perl', 'git')))('a 
     const { ran, sh } = await sweep('test {} != b', { results: 't.csv' });
     await ran('a b');
     const before = sh('cat log t.csv');
-    await expect(ran('a c')).rejects.toThrow('job 2: test b != b');
+    await expect(ran('c')).rejects.toThrow('job 2: test b != b');
     expect(sh('cat log t.csv')).toBe(before);
     sh("sed -i '/^2/d' log");
     expect(await ran('a c')).toBe('c');
