@@ -46,10 +46,10 @@ const socketTests: Selection = {
     'packages/pool/test/{rejection-reasons,send-queue-limit,several-transports,stream-range,transport-choice}.*',
     'packages/rserpool/test/mistakes.*',
     'packages/rserpool/test/calls/{each-transport,idle-connections,reused-buffers}.*',
-    'packages/rserpool/test/calls/server/{metrics,probes}.*',
+    'packages/rserpool/test/calls/server/{load,metrics,probes}.*',
     'packages/{pool,rserpool}/test/system/**',
     'packages/rserpool/test/rpc/*types.*', // they use none
-    'packages/{pool,rserpool}/test/**/*-versions.*', // release 6cb51ea1 reads no such variables
+    'packages/{pool,rserpool}/test/**/*-versions.*', // they start processes of 0.8.0
   ],
 };
 

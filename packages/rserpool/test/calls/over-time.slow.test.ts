@@ -27,7 +27,8 @@ class Counter {
 }
 
 test('a handler that never returns blocks its session only for a while', async () => {
-  const counter = (await servedPool(Counter)).pool.session();
+  // The server looks for such handlers as often as its client asks for signs of life, so this client has the default timeout.
+  const counter = (await servedPool(Counter)).newClient({ silenceTimeoutMs: undefined }).session();
   await counter.add();
   const hung = failureOf(counter.hang(undefined, { timeoutMs: 500 }));
   expect(await counter.add(undefined, { timeoutMs: 20_000 })).toBe(2);
