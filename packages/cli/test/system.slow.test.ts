@@ -9,6 +9,7 @@ import { ExitCode } from '../src/exit-code.ts';
 import { dispatcherMetrics } from '../src/sara/dispatcher-http.ts';
 import { CliProcess, endAll, runCli, startRegistrar } from '@rserpool/testkit/cli-process';
 import { runHere } from './run-here.ts';
+import { idleDispatcher } from './idle-dispatcher.ts';
 
 interface Dump {
   readonly registrarId: number;
@@ -172,24 +173,7 @@ describe('a registrar, two elements and their users', () => {
       );
     const ofRegistrar = listOf(await (await fetch(`${registrar.http}/metrics`)).text());
     expect(ofRegistrar.length).toBeGreaterThan(30);
-    const refused = { 'no-server': 0, 'servers-full': 0, overload: 0, 'no-port': 0 };
-    const nothing = {
-      role: 'active',
-      pool: 'SipServers',
-      load: 0,
-      servers: [],
-      isStandbyReady: false,
-      address: '127.0.0.1:5060',
-      streams: 0,
-      registrations: 0,
-      registrationsByServer: {},
-      subscriptions: 0,
-      abandonedCalls: 0,
-      refused,
-      dropped: {},
-      ended: {},
-    } as const;
-    const ofDispatcher = listOf(await dispatcherMetrics(() => nothing).metrics());
+    const ofDispatcher = listOf(await dispatcherMetrics(() => idleDispatcher).metrics());
     expect(ofDispatcher.length).toBeGreaterThan(5);
     const any = '127.0.0.1:0';
     const own = await Registrar.start({ asap: any, enrp: any }); // the shared one's events belong to other tests
