@@ -1,21 +1,21 @@
 // The direction of imports: a row of the table in ARCHITECTURE.md imports only rows above it.
 const rows = [
   'wire',
-  'core',
+  'pool-engine',
   'sctp',
   'transport',
-  'world',
+  'virtual-network',
   'capture',
   'pool',
   'services',
   'sara',
-  'run',
-  'call-engine',
+  'jobs',
+  'rpc-engine',
   'testkit',
   'rserpool',
   'opentelemetry',
   'gateway',
-  'web',
+  'live-page',
   'simulator',
   'operations',
   'demo',
@@ -24,7 +24,7 @@ const rows = [
 
 /** The only files that the packages without RPC may import from the packages that have it. */
 const bridges =
-  '^packages/(gateway/src/engines/balancer|web/src/(scene/cast|events|pictures|plain-words|view))\\.ts$';
+  '^packages/(gateway/src/engines/balancer|live-page/src/(scene/cast|events|pictures|plain-words|view))\\.ts$';
 
 /** @type {import('dependency-cruiser').IConfiguration} */
 module.exports = {
@@ -46,9 +46,9 @@ module.exports = {
       name: 'rserpool-without-rpc',
       severity: 'error',
       comment: 'these build on the package pool alone, and must not get RPC through another package either',
-      from: { path: '^packages/(pool|services|sara|run|simulator|operations|demo)/src/' },
+      from: { path: '^packages/(pool|services|sara|jobs|simulator|operations|demo)/src/' },
       to: {
-        path: '^packages/(call-engine|testkit|rserpool|opentelemetry|gateway|web|cli)/',
+        path: '^packages/(rpc-engine|testkit|rserpool|opentelemetry|gateway|live-page|cli)/',
         pathNot: bridges,
       },
     },
@@ -57,7 +57,7 @@ module.exports = {
       severity: 'error',
       comment: '`reachable` searches once for each pair of files, so it starts from only these few',
       from: { path: bridges },
-      to: { path: '^packages/(call-engine|rserpool)/', reachable: true },
+      to: { path: '^packages/(rpc-engine|rserpool)/', reachable: true },
     },
     {
       name: 'sctp-stands-alone',
@@ -70,7 +70,9 @@ module.exports = {
       name: 'dependency-free',
       severity: 'error',
       comment: 'the engines, the transports and the library depend on nothing from npm',
-      from: { path: '^packages/(wire|core|sctp|world|transport|capture|pool|call-engine|rserpool)/src/' },
+      from: {
+        path: '^packages/(wire|pool-engine|sctp|virtual-network|transport|capture|pool|rpc-engine|rserpool)/src/',
+      },
       to: { path: 'node_modules/' },
     },
     {
@@ -78,8 +80,8 @@ module.exports = {
       severity: 'error',
       from: {
         path: [
-          '^packages/(wire|core|call-engine|capture|world)/src/',
-          '^packages/run/src/jobs/',
+          '^packages/(wire|pool-engine|rpc-engine|capture|virtual-network)/src/',
+          '^packages/jobs/src/engine/',
           '^packages/gateway/src/engines/',
           '^packages/sara/src/(sessions|protocols|admission|selection)/',
           '^packages/sara/src/(recovery/partner|recovery/address-claim|availability/server-health)',

@@ -1,12 +1,12 @@
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { keptTrace, parseConversation, runConversation } from '@rserpool/world';
-import type { Conversation, ConversationResult } from '@rserpool/world';
+import { keptTrace, parseConversation, runConversation } from '@rserpool/virtual-network';
+import type { Conversation, ConversationResult } from '@rserpool/virtual-network';
 import { readOptions } from './command-line.ts';
 
-const folder = fileURLToPath(new URL('../packages/world/conversations/', import.meta.url));
-const help = `Runs every conversation in packages/world/conversations and keeps its trace in the same folder.
+const folder = fileURLToPath(new URL('../packages/virtual-network/conversations/', import.meta.url));
+const help = `Runs every conversation in packages/virtual-network/conversations and keeps its trace in the same folder.
 
   npx tsx scripts/conversations.ts           writes the traces
   npx tsx scripts/conversations.ts --check   writes nothing; fails where a trace differs

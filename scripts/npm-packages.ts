@@ -64,7 +64,7 @@ await writePackage('rserpool', {
 await bundleSimulator(join(packages, 'simulator'), join(rserpool, 'dist'), optionalPeers);
 await cp(join(packages, 'cli/bin'), join(rserpool, 'bin'), { recursive: true });
 await cp(join(packages, 'cli/wireshark'), join(rserpool, 'wireshark'), { recursive: true });
-await cp(join(packages, 'web/dist/live.html'), join(rserpool, 'dist/live.html'));
+await cp(join(packages, 'live-page/dist/live.html'), join(rserpool, 'dist/live.html'));
 copyWithoutMaps(join(packages, 'cli/dist/bundle'), join(rserpool, 'dist/bundle'));
 
 interface Additions {

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 
 /*
  * Property tests draw the same inputs in every run, so that a change lands or fails for what it changes. To look for more:
- * `PROPERTY_SEED=random npx vitest run packages/core`; a failure prints its seed, to be kept as an example in the test.
+ * `PROPERTY_SEED=random npx vitest run packages/pool-engine`; a failure prints its seed, to be kept as an example in the test.
  * .ci/search sets PROPERTY_RUNS to draw eight times as many inputs as the gate.
  */
 const seed = process.env['PROPERTY_SEED'] ?? '20261121';

@@ -1,7 +1,7 @@
 // Memory that registered elements take in a registrar's engine; a process of its own, so that the heap holds nothing else.
 //   arguments: MemoryWorkload as JSON; run with --expose-gc
-import { RegistrarEngine } from '@rserpool/core';
-import type { Channel, RegistrarHost } from '@rserpool/core';
+import { RegistrarEngine } from '@rserpool/pool-engine';
+import type { Channel, RegistrarHost } from '@rserpool/pool-engine';
 import { decodeAsap, encodeAsap } from '@rserpool/wire';
 import type { AsapMessage, TcpTransport } from '@rserpool/wire';
 import { NodeHost } from 'rserpool';

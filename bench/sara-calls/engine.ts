@@ -1,4 +1,4 @@
-import { VirtualClock, VirtualHost } from '@rserpool/world';
+import { VirtualClock, VirtualHost } from '@rserpool/virtual-network';
 import type { Address } from '../../packages/sara/src/sessions/address.ts';
 import { Dispatcher } from '../../packages/sara/src/sessions/sip/dispatcher.ts';
 import { parseSip } from '../../packages/sara/src/sessions/sip/sip-message.ts';

@@ -14,7 +14,7 @@ import { parseArgs } from 'node:util';
 import type { Summary } from '@rserpool/simulator';
 import { freePorts } from '@rserpool/testkit';
 import { Subprocess } from '@rserpool/transport/subprocess';
-import { RandomStream } from '@rserpool/world';
+import { RandomStream } from '@rserpool/virtual-network';
 import { PoolElement, silent } from 'rserpool';
 import { host, listen, registrar, rserpool } from '../gateway/programs.ts';
 import { traffic } from './traffic.ts';

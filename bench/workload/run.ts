@@ -14,7 +14,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs, promisify } from 'node:util';
 import type { Summary } from '@rserpool/simulator';
-import { RandomStream } from '@rserpool/world';
+import { RandomStream } from '@rserpool/virtual-network';
 import { type Policy, PoolElement, silent } from 'rserpool';
 import { host, listen, registrar, rserpool } from '../gateway/programs.ts';
 import { type Request, traffic } from './traffic.ts';

@@ -1,4 +1,4 @@
-import type { RandomStream } from '@rserpool/world';
+import type { RandomStream } from '@rserpool/virtual-network';
 
 export interface Request {
   readonly atMs: number;

@@ -43,7 +43,7 @@ const { metafile } = await build({
 // `rserpool run` sends its worker through ssh, so that is one small file, which Node can run from memory.
 const worker = await build({
   absWorkingDir: root,
-  entryPoints: [file('../run/src/private-pool/worker.ts')],
+  entryPoints: [file('../jobs/src/private-pool/worker.ts')],
   outfile: join(outdir, 'job-worker.cjs'),
   conditions: ['@rserpool/source'],
   external: ['koffi'],

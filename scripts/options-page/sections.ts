@@ -1,5 +1,5 @@
 // What docs/reference/options.md shows, and in which order. The text about each option is its comment in the source.
-import { defaultRegistrarLimits, defaultTimers } from '@rserpool/core';
+import { defaultRegistrarLimits, defaultTimers } from '@rserpool/pool-engine';
 import { defaultTransportTiming } from '@rserpool/transport';
 
 export interface Section {

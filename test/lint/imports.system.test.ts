@@ -10,19 +10,19 @@ const architecture = readFileSync(new URL('../../ARCHITECTURE.md', import.meta.u
 const rows: readonly string[] = architecture.match(/(?<=^\| `)[\w-]+(?=` )/gm) ?? [];
 const engineFolders = [
   'wire/src',
-  'core/src',
-  'call-engine/src',
+  'pool-engine/src',
+  'rpc-engine/src',
   'capture/src',
-  'world/src',
-  'run/src/jobs',
+  'virtual-network/src',
+  'jobs/src/engine',
   'gateway/src/engines',
   'sara/src/sessions',
   'sctp/src/association',
 ];
 
 const plants: readonly Plant[] = [
-  ['no-circular', 'core/src/hen.ts', './egg.ts'],
-  ['no-circular', 'core/src/distribution/hen.ts', './egg.ts'], // its path contains "dist"
+  ['no-circular', 'pool-engine/src/hen.ts', './egg.ts'],
+  ['no-circular', 'pool-engine/src/distribution/hen.ts', './egg.ts'], // its path contains "dist"
   ...rows
     .slice(0, -1)
     .map((row, index): Plant => [
@@ -30,9 +30,9 @@ const plants: readonly Plant[] = [
       `${row}/src/below.ts`,
       `../../${rows[index + 1] ?? ''}/src/index.ts`,
     ]),
-  ['wire-imports-only-rows-above', 'wire/src/built.ts', '../../core/dist/index.js'],
-  ...['pool', 'services', 'sara', 'run', 'simulator', 'operations', 'demo'].flatMap((name) =>
-    ['call-engine', 'rserpool'].map((rpc): Plant => [
+  ['wire-imports-only-rows-above', 'wire/src/built.ts', '../../pool-engine/dist/index.js'],
+  ...['pool', 'services', 'sara', 'jobs', 'simulator', 'operations', 'demo'].flatMap((name) =>
+    ['rpc-engine', 'rserpool'].map((rpc): Plant => [
       'rserpool-without-rpc',
       `${name}/src/uses-${rpc}.ts`,
       `../../${rpc}/src/index.ts`,
@@ -41,10 +41,18 @@ const plants: readonly Plant[] = [
   ['rserpool-without-rpc', 'simulator/src/through-gateway.ts', '../../gateway/src/with-rpc.ts'],
   ['bridges-without-rpc', 'gateway/src/engines/balancer.ts', '../with-rpc.ts'],
   ['sctp-stands-alone', 'sctp/src/above.ts', '../../wire/src/index.ts'],
-  ...['wire', 'core', 'sctp', 'world', 'transport', 'capture', 'pool', 'call-engine', 'rserpool'].map(
-    (name): Plant => ['dependency-free', `${name}/src/declared.ts`, 'declared'],
-  ),
-  ['dependency-free', 'core/src/hoisted.ts', 'hoisted'],
+  ...[
+    'wire',
+    'pool-engine',
+    'sctp',
+    'virtual-network',
+    'transport',
+    'capture',
+    'pool',
+    'rpc-engine',
+    'rserpool',
+  ].map((name): Plant => ['dependency-free', `${name}/src/declared.ts`, 'declared']),
+  ['dependency-free', 'pool-engine/src/hoisted.ts', 'hoisted'],
   ...engineFolders.map((folder): Plant => ['engines-without-io', `${folder}/io.ts`, 'node:fs']),
   ['sctp-association-below-endpoint', 'sctp/src/association/up.ts', '../endpoint/index.ts'],
   ['not-to-unresolvable', 'cli/src/missing.ts', './nowhere.ts'],
@@ -56,9 +64,9 @@ const files = {
   'node_modules/declared/dist/index.js': '',
   'node_modules/hoisted/index.js': '',
   'test/index.ts': '', // tsconfig.json must include some file
-  'packages/core/dist/index.js': '',
-  'packages/core/src/egg.ts': "import './hen.ts';",
-  'packages/core/src/distribution/egg.ts': "import './hen.ts';",
+  'packages/pool-engine/dist/index.js': '',
+  'packages/pool-engine/src/egg.ts': "import './hen.ts';",
+  'packages/pool-engine/src/distribution/egg.ts': "import './hen.ts';",
   'packages/sctp/src/endpoint/index.ts': '',
   'packages/gateway/src/with-rpc.ts': "import '../../rserpool/src/index.ts';",
   'packages/cli/src/allowed.ts': "import 'declared'; import 'node:fs'; import '../../wire/src/index.ts';",

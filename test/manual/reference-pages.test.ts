@@ -1,6 +1,6 @@
 // Tables of the manual that repeat the code.
 import { readFileSync } from 'node:fs';
-import { defaultRegistrarLimits } from '@rserpool/core';
+import { defaultRegistrarLimits } from '@rserpool/pool-engine';
 import { ErrorCode } from 'rserpool';
 import { expect, test } from 'vitest';
 import { poisonRows } from '../../packages/testkit/src/failure-table/poison-table.ts';

@@ -1,6 +1,6 @@
 import type { Mutation } from './mutation.ts';
 
-/** Of `call-engine`: each takes out one of the rules that `client/call-session.ts` and `server/hosted-session.ts` state. */
+/** Of `rpc-engine`: each takes out one of the rules that `client/call-session.ts` and `server/hosted-session.ts` state. */
 export const callMutations: readonly Mutation[] = [
   {
     name: 'answer-counts-before-its-cookie',

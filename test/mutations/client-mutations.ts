@@ -1,6 +1,6 @@
 import type { Mutation } from './mutation.ts';
 
-/** Of `core/src/registrar-hunt`, `pool-element` and `pool-user`. */
+/** Of `pool-engine/src/registrar-hunt`, `pool-element` and `pool-user`. */
 export const clientMutations: readonly Mutation[] = [
   {
     name: 'no-registration-with-a-new-home',

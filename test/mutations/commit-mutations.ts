@@ -8,7 +8,7 @@ const log = 'session/commits/commit-log.ts';
 const resealed = 'session/cookies/resealed-cookie.ts';
 const server = 'session/commits/served-commit-session.ts';
 
-/** Of `core/src/session/commits`, and of what it needs for key rotations and batches. */
+/** Of `pool-engine/src/session/commits`, and of what it needs for key rotations and batches. */
 export const commitMutations: readonly Mutation[] = [
   {
     name: 'cookie-before-reply',

@@ -1,6 +1,6 @@
 import type { Mutation } from './mutation.ts';
 
-/** Of `core/src/handlespace`, `timer` and what all engines share. */
+/** Of `pool-engine/src/handlespace`, `timer` and what all engines share. */
 export const handlespaceMutations: readonly Mutation[] = [
   {
     name: 'checksum-not-updated-on-removal',

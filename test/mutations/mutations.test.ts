@@ -25,7 +25,7 @@ const example: Mutation = {
 describe('mutations', () => {
   describe.each([
     [
-      'core',
+      'pool-engine',
       [
         ...poolSuite.mutations,
         ...partitionSuite.mutations,
@@ -33,7 +33,7 @@ describe('mutations', () => {
         ...failureSuite.mutations,
       ],
     ],
-    ['call-engine', [...callSuite.mutations, ...stepSuite.mutations]],
+    ['rpc-engine', [...callSuite.mutations, ...stepSuite.mutations]],
     ['sara', [...saraSuite.mutations, ...roamingSuite.mutations]],
     ['sctp', sctpSuite.mutations],
   ])('of %s', (of, all) => {

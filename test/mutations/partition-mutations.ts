@@ -19,7 +19,7 @@ export const partitionMutations: readonly Mutation[] = [
   {
     name: 'links-are-no-last-resort',
     broken: 'calls leave a server that answers, once the registrars have lost it',
-    package: 'call-engine',
+    package: 'rpc-engine',
     file: 'client/server-links.ts',
     from: '      this.#noteConnection(link);\n',
     to: '',

@@ -1,6 +1,6 @@
 import type { Mutation } from './mutation.ts';
 
-/** Of `core/src/registrar`. */
+/** Of `pool-engine/src/registrar`. */
 export const registrarMutations: readonly Mutation[] = [
   {
     name: 'ownership-check-dropped',

@@ -1,6 +1,6 @@
 import type { Mutation } from './mutation.ts';
 
-/** Of `core/src/session`. */
+/** Of `pool-engine/src/session`. */
 export const sessionMutations: readonly Mutation[] = [
   {
     name: 'cookie-stored-late',

@@ -33,7 +33,7 @@ export interface MutationSuite {
 }
 
 export const poolSuite: MutationSuite = {
-  package: 'core',
+  package: 'pool-engine',
   mutations: [...handlespaceMutations, ...registrarMutations, ...clientMutations, ...sessionMutations],
   worlds: 'mixed',
   length: 3,
@@ -41,7 +41,7 @@ export const poolSuite: MutationSuite = {
 };
 
 export const commitSuite: MutationSuite = {
-  package: 'core',
+  package: 'pool-engine',
   mutations: commitMutations,
   worlds: 'commits',
   length: 40,
@@ -50,7 +50,7 @@ export const commitSuite: MutationSuite = {
 
 /** Its seeds enumerate all sets of cut links, first with sessions and then with calls. */
 export const partitionSuite: MutationSuite = {
-  package: 'core',
+  package: 'pool-engine',
   mutations: partitionMutations,
   worlds: 'partitions',
   length: 1,
@@ -59,7 +59,7 @@ export const partitionSuite: MutationSuite = {
 
 /** Its seeds enumerate the rows of the failure table, each with every virtual client. */
 export const failureSuite: MutationSuite = {
-  package: 'core',
+  package: 'pool-engine',
   mutations: failureMutations,
   worlds: 'failures',
   length: 1,
@@ -81,7 +81,7 @@ export const sctpSuite: MutationSuite = {
 };
 
 export const callSuite: MutationSuite = {
-  package: 'call-engine',
+  package: 'rpc-engine',
   mutations: [...callMutations, ...choiceMutations],
   worlds: 'calls',
   length: 40,
@@ -89,7 +89,7 @@ export const callSuite: MutationSuite = {
 };
 
 export const stepSuite: MutationSuite = {
-  package: 'call-engine',
+  package: 'rpc-engine',
   mutations: [...stepMutations, ...rpcStepMutations],
   worlds: 'steps',
   length: 3,

@@ -6,7 +6,7 @@ const { module, worlds, length, seeds } = JSON.parse(process.argv[2]);
 if (module !== undefined) register('./mutation-hook.mjs', import.meta.url, { data: module });
 const { runCallWorld, runCommitWorld, runFailureWorld, runMixedWorld, runPartitionWorld, runSctpWorld } =
   await import('@rserpool/testkit');
-const { WorldViolation } = await import('@rserpool/world');
+const { WorldViolation } = await import('@rserpool/virtual-network');
 const runWorld = {
   mixed: (seed) => runMixedWorld(seed, { minutes: length }),
   partitions: (seed) => runPartitionWorld(seed),

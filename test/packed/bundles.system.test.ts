@@ -31,9 +31,9 @@ function loadedBy(...entries: string[]): { sources: string[]; builtIns: Set<stri
 }
 
 test.each([
-  'core/src/registrar/',
-  'core/src/pool-element/',
-  'core/src/pool-user/',
+  'pool-engine/src/registrar/',
+  'pool-engine/src/pool-element/',
+  'pool-engine/src/pool-user/',
   'pool/src/pool-element/pool-element.ts',
   'sctp/src/association/',
   'sctp/src/endpoint/',

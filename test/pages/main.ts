@@ -2,7 +2,7 @@
 import assert, { AssertionError } from 'node:assert/strict';
 import { parseArgs } from 'node:util';
 import { lacks, missingLinux, missingProgram } from '@rserpool/testkit/needs';
-import { RandomStream } from '@rserpool/world';
+import { RandomStream } from '@rserpool/virtual-network';
 import { move } from './moves.ts';
 import type { Plant } from './shop.ts';
 import { routes, startSite } from './site.ts';

@@ -1,7 +1,7 @@
 // A user's browser, and what the user expects to find in each of its tabs.
 import assert from 'node:assert/strict';
 import { until } from '@rserpool/testkit/until';
-import type { RandomStream } from '@rserpool/world';
+import type { RandomStream } from '@rserpool/virtual-network';
 import type { BrowserContext } from 'playwright-core';
 import { describe } from './outside.ts';
 import type { View } from './shop.ts';

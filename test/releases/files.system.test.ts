@@ -1,11 +1,11 @@
 // The folders `files` hold what each release wrote or read. They are never rewritten.
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { SealedCookies } from '@rserpool/core';
+import { SealedCookies } from '@rserpool/pool-engine';
 import { lacks, missingLinux } from '@rserpool/testkit/needs';
 import type { Release } from '@rserpool/testkit/releases';
 import { poolHandle, textBytes } from '@rserpool/wire';
-import { parseConversation, runConversation } from '@rserpool/world';
+import { parseConversation, runConversation } from '@rserpool/virtual-network';
 import { nodeCookieCrypto } from 'rserpool';
 import { afterEach, describe, expect, test } from 'vitest';
 import { CliProcess, startRegistrar } from '@rserpool/testkit/cli-process';

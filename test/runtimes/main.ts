@@ -5,7 +5,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { bundlePackingChecks } from '../../packages/call-engine/test/packed/bundle.ts';
+import { bundlePackingChecks } from '../../packages/rpc-engine/test/packed/bundle.ts';
 
 /** Only ends what hangs. */
 const limitMs = 10 * 60_000;

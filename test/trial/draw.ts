@@ -1,4 +1,4 @@
-import { RandomStream } from '../../packages/world/src/world/random-stream.ts';
+import { RandomStream } from '../../packages/virtual-network/src/world/random-stream.ts';
 
 /** Seeded choices. */
 export class Draw extends RandomStream {

@@ -1,6 +1,6 @@
 import { compareProtection, runCallWorld, runCommitWorld, worldTrace } from '@rserpool/testkit';
 import type { CallWorldResult } from '@rserpool/testkit';
-import type { PoolWorld } from '@rserpool/world';
+import type { PoolWorld } from '@rserpool/virtual-network';
 import { integerFrom, numberFrom, readOptions } from '../../scripts/command-line.ts';
 import { huntOptions, print, runOne, runSeeds, seedRange } from './run-seeds.ts';
 import { runStepWorld } from './step-world/run-step-world.ts';

@@ -1,4 +1,4 @@
-import { defaultRegistrarLimits, defaultTimers, rfcTimers } from '@rserpool/core';
+import { defaultRegistrarLimits, defaultTimers, rfcTimers } from '@rserpool/pool-engine';
 
 /** What a row of the table measures. */
 export interface Cell {

@@ -1,4 +1,4 @@
-import { rfcTimers } from '@rserpool/core';
+import { rfcTimers } from '@rserpool/pool-engine';
 import { measureConvergence, scenarios } from '@rserpool/testkit';
 import type { Convergence } from '@rserpool/testkit';
 import { readOptions, refuse } from '../../scripts/command-line.ts';

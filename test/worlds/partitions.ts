@@ -1,6 +1,6 @@
 import { enumeratedPartitions, runPartitionWorld, worldTrace } from '@rserpool/testkit';
 import type { PartitionWorldResult } from '@rserpool/testkit';
-import type { PoolWorld } from '@rserpool/world';
+import type { PoolWorld } from '@rserpool/virtual-network';
 import { integerFrom, readOptions } from '../../scripts/command-line.ts';
 import { huntOptions, print, runOne, runSeeds, seedRange } from './run-seeds.ts';
 

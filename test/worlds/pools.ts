@@ -1,6 +1,6 @@
 import { runMixedWorld, worldTrace } from '@rserpool/testkit';
 import type { MixedWorldResult } from '@rserpool/testkit';
-import type { PoolWorld } from '@rserpool/world';
+import type { PoolWorld } from '@rserpool/virtual-network';
 import { integerFrom, numberFrom, readOptions } from '../../scripts/command-line.ts';
 import { commitHere, HuntRecord } from './hunt-record.ts';
 import { huntOptions, print, runOne, runSeeds, seedRange } from './run-seeds.ts';
@@ -110,7 +110,7 @@ async function runWorlds(seeds: readonly number[], all: boolean): Promise<Worlds
 
 /** The address of a page that shows the world a little before something happened. */
 function pageOf(seed: number, timeMs: number): string {
-  const page = new URL('../../packages/web/dist/world.html', import.meta.url);
+  const page = new URL('../../packages/live-page/dist/world.html', import.meta.url);
   page.search = `minutes=${minutes}`;
   page.hash = `seed=${seed}&at=${Math.max(0, timeMs / 1_000 - leadSeconds).toFixed(1)}`;
   return page.href;

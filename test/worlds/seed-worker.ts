@@ -6,8 +6,8 @@ import {
   runPartitionWorld,
   runSctpWorld,
 } from '@rserpool/testkit';
-import { WorldViolation } from '@rserpool/world';
-import type { VirtualClock } from '@rserpool/world';
+import { WorldViolation } from '@rserpool/virtual-network';
+import type { VirtualClock } from '@rserpool/virtual-network';
 import type { SeedOutcome, SeedTask } from './run-seeds.ts';
 
 /** A process that runs the worlds that `runSeeds` asks for. */

@@ -55,7 +55,7 @@ test('completion loads all commands', async () => {
 });
 
 test('a registrar does not load RPC, as a call does', async () => {
-  const rpc: unknown = expect.stringContaining('/call-engine/');
+  const rpc: unknown = expect.stringContaining('/rpc-engine/');
   expect(await sourcesLoadedBy('call --help')).toContainEqual(rpc);
   expect(await sourcesLoadedBy('registrar --help')).not.toContainEqual(rpc);
 });

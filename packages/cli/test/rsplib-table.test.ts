@@ -1,6 +1,6 @@
 // The table for users of RSPLIB may name only commands, options, services and timers that exist.
 import { readFileSync } from 'node:fs';
-import { defaultTimers } from '@rserpool/core';
+import { defaultTimers } from '@rserpool/pool-engine';
 import { expect, test } from 'vitest';
 import { buildProgram } from '../src/program/program.ts';
 

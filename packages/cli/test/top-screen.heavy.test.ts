@@ -1,4 +1,4 @@
-import type { ComponentView, PoolView } from '@rserpool/web/view';
+import type { ComponentView, PoolView } from '@rserpool/live-page/view';
 import { expect, test } from 'vitest';
 import { topScreen } from '../src/output/top-screen.ts';
 

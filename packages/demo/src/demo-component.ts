@@ -1,5 +1,5 @@
-import type { PoolEvent } from '@rserpool/web/events';
-import type { Verb } from '@rserpool/web/view';
+import type { PoolEvent } from '@rserpool/live-page/events';
+import type { Verb } from '@rserpool/live-page/view';
 import { printable } from '@rserpool/wire';
 import { type DemoOrder, type DemoPool, orderVariable } from './demo-order.ts';
 import { type DemoEvent, DemoProcess } from './demo-process.ts';

@@ -1,5 +1,5 @@
 import { hostAndPortText } from '@rserpool/pool/internal';
-import { elementLetters, idOf, kindOf, type Kind, registrarNames, userNames } from '@rserpool/web/cast';
+import { elementLetters, idOf, kindOf, type Kind, registrarNames, userNames } from '@rserpool/live-page/cast';
 import * as z from 'zod';
 import { LocalComponent } from './demo-component.ts';
 import type { DemoOrder, DemoPool } from './demo-order.ts';

@@ -1,5 +1,5 @@
-import { idOf, kindOf, nameOf } from '@rserpool/web/cast';
-import { EventLog, type PoolEvent, sentenceOf } from '@rserpool/web/events';
+import { idOf, kindOf, nameOf } from '@rserpool/live-page/cast';
+import { EventLog, type PoolEvent, sentenceOf } from '@rserpool/live-page/events';
 import * as z from 'zod';
 import type { Component, ComponentObserver, LifeEvent } from './demo-component.ts';
 import type { DemoEvent } from './demo-process.ts';

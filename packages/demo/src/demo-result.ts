@@ -1,4 +1,4 @@
-import { counted, type PoolEvent } from '@rserpool/web/events';
+import { counted, type PoolEvent } from '@rserpool/live-page/events';
 import * as z from 'zod';
 
 const userSummary = z.object({

@@ -1,6 +1,6 @@
-import { idOf, kindOf, nameOf, titleOf, userNames } from '@rserpool/web/cast';
-import { counted, elementDetail } from '@rserpool/web/events';
-import type { ComponentView, PictureView, PoolView, Verb } from '@rserpool/web/view';
+import { idOf, kindOf, nameOf, titleOf, userNames } from '@rserpool/live-page/cast';
+import { counted, elementDetail } from '@rserpool/live-page/events';
+import type { ComponentView, PictureView, PoolView, Verb } from '@rserpool/live-page/view';
 import type { Component } from './demo-component.ts';
 import type { DemoRecord } from './demo-record.ts';
 

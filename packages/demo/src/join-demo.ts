@@ -1,8 +1,8 @@
-import type { Association, DownReason } from '@rserpool/core';
+import type { Association, DownReason } from '@rserpool/pool-engine';
 import { type Network, addressText, silent } from '@rserpool/pool';
 import { hostAndPortText } from '@rserpool/pool/internal';
-import { idOf } from '@rserpool/web/cast';
-import type { PoolEvent } from '@rserpool/web/events';
+import { idOf } from '@rserpool/live-page/cast';
+import type { PoolEvent } from '@rserpool/live-page/events';
 import type { MessageTransport } from '@rserpool/wire';
 import { type ComponentObserver, LocalComponent, verbsOf } from './demo-component.ts';
 import { endLimitMs } from './demo-network.ts';

@@ -5,12 +5,12 @@ import {
   type Endpoint,
   isLoopback,
   isWildcard,
-} from '@rserpool/core';
+} from '@rserpool/pool-engine';
 import type { Log } from '@rserpool/pool';
 import { type HostAndPort, hostAndPortText } from '@rserpool/pool/internal';
 import { addressesFor } from '@rserpool/transport';
-import { elementLetters } from '@rserpool/web/cast';
-import type { Verb } from '@rserpool/web/view';
+import { elementLetters } from '@rserpool/live-page/cast';
+import type { Verb } from '@rserpool/live-page/view';
 import type { Component, Phase } from './demo-component.ts';
 import { endLimitMs, localElementNames } from './demo-network.ts';
 import type { DemoPool } from './demo-order.ts';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import type { Association, AssociationHandler, DownReason } from '@rserpool/core';
+import type { Association, AssociationHandler, DownReason } from '@rserpool/pool-engine';
 import { type Log, Network, preSharedKeyTls } from '@rserpool/pool';
-import { elementLetters } from '@rserpool/web/cast';
+import { elementLetters } from '@rserpool/live-page/cast';
 import { printable } from '@rserpool/wire';
 import * as z from 'zod';
 import { maxWhyLength, phases } from './demo-component.ts';

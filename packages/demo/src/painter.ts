@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
 import type { PoolUser } from '@rserpool/pool';
 import { computeFractal } from '@rserpool/services';
-import { tilesOf } from '@rserpool/web/pictures';
+import { tilesOf } from '@rserpool/live-page/pictures';
 import type { FractalParameters } from '@rserpool/wire';
 
 /** Between the starts of two tiles, so that the load of the elements is known when the next one asks. */

@@ -1,4 +1,4 @@
-import { mayBeginPicture, restCheckIntervalMs } from '@rserpool/web/pictures';
+import { mayBeginPicture, restCheckIntervalMs } from '@rserpool/live-page/pictures';
 import type { LocalComponent } from './demo-component.ts';
 import type { DemoRecord } from './demo-record.ts';
 

@@ -1,7 +1,7 @@
-import { nameOf } from '@rserpool/web/cast';
-import type { PoolEvent } from '@rserpool/web/events';
-import { columns, isMidTile, rows, tileHeight, tileWidth } from '@rserpool/web/pictures';
-import type { PicturePart } from '@rserpool/web/view';
+import { nameOf } from '@rserpool/live-page/cast';
+import type { PoolEvent } from '@rserpool/live-page/events';
+import { columns, isMidTile, rows, tileHeight, tileWidth } from '@rserpool/live-page/pictures';
+import type { PicturePart } from '@rserpool/live-page/view';
 import * as z from 'zod';
 import type { DemoEvent } from './demo-process.ts';
 

@@ -1,4 +1,4 @@
-import type { Association } from '@rserpool/core';
+import type { Association } from '@rserpool/pool-engine';
 import { until } from '@rserpool/testkit/until';
 import { silent } from 'rserpool';
 import { expect, onTestFinished, test } from 'vitest';

@@ -2,11 +2,11 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import type { ComponentView } from '@rserpool/web/view';
+import type { ComponentView } from '@rserpool/live-page/view';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { ExitCode } from '../../cli/src/exit-code.ts';
 import { CliProcess, endAll } from '@rserpool/testkit/cli-process';
-import { stories } from '../../web/src/page/stories.ts';
+import { stories } from '../../live-page/src/page/stories.ts';
 import { isRunning, processIds } from './demo-processes.ts';
 import { postDeed, watchPage } from './watch-page.ts';
 

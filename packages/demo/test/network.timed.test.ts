@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { AxeBuilder } from '@axe-core/playwright';
 import { lacks } from '@rserpool/testkit/needs';
-import type { PictureView } from '@rserpool/web/view';
+import type { PictureView } from '@rserpool/live-page/view';
 import { chromium, type Page } from 'playwright-core';
 import { expect, onTestFinished, test } from 'vitest';
 import { ExitCode } from '../../cli/src/exit-code.ts';

@@ -1,4 +1,4 @@
-import type { PoolView } from '@rserpool/web/view';
+import type { PoolView } from '@rserpool/live-page/view';
 
 /** Follows a live page as a browser does. `view` returns the latest one; undefined before the first. */
 export async function watchPage(

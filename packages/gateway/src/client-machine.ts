@@ -1,4 +1,4 @@
-import { isLoopback } from '@rserpool/core';
+import { isLoopback } from '@rserpool/pool-engine';
 import { type Log, NodeHost, silent } from '@rserpool/pool';
 
 const host = new NodeHost(silent);

@@ -2,7 +2,7 @@ import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { isWildcard } from '@rserpool/core';
+import { isWildcard } from '@rserpool/pool-engine';
 import { logSendError } from '@rserpool/transport';
 import { addressOf, type HostAndPort } from './engines/server.ts';
 import { messageOf } from './gateway-error.ts';

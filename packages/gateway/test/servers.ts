@@ -1,5 +1,5 @@
-import { standardPolicies } from '@rserpool/core';
-import { VirtualClock, VirtualHost } from '@rserpool/world';
+import { standardPolicies } from '@rserpool/pool-engine';
+import { VirtualClock, VirtualHost } from '@rserpool/virtual-network';
 import type { Policy } from 'rserpool';
 import { type Balance, Balancer } from '../src/engines/balancer.ts';
 import { addressOf, type Server } from '../src/engines/server.ts';

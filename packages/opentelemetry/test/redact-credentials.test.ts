@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { redactCredentials as redactInLogs } from '../../core/src/redact-credentials.ts';
+import { redactCredentials as redactInLogs } from '../../pool-engine/src/redact-credentials.ts';
 import { redactCredentials as redactInSpans } from '../src/redact-credentials.ts';
 
 test.each([

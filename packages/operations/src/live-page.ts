@@ -9,7 +9,7 @@ import {
   sendAnswer,
   textAnswer,
 } from '@rserpool/pool/internal';
-import type { Deed, PoolView } from '@rserpool/web/view';
+import type { Deed, PoolView } from '@rserpool/live-page/view';
 import * as z from 'zod';
 
 export interface LivePageOptions {

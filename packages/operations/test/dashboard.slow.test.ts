@@ -1,4 +1,4 @@
-import type { ComponentView } from '@rserpool/web/view';
+import type { ComponentView } from '@rserpool/live-page/view';
 import { afterAll, expect, test } from 'vitest';
 import { ExitCode } from '../../cli/src/exit-code.ts';
 import { CliProcess, endAll, startRegistrar } from '@rserpool/testkit/cli-process';

@@ -1,7 +1,7 @@
 import { request, type IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { until } from '@rserpool/testkit/until';
-import type { Deed } from '@rserpool/web/view';
+import type { Deed } from '@rserpool/live-page/view';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type LivePage, serveLivePage } from '../src/live-page.ts';
 

@@ -1,4 +1,4 @@
-import { associationAcceptor, type Channel, codecChannelDefaults, enrpCodec } from '@rserpool/core';
+import { associationAcceptor, type Channel, codecChannelDefaults, enrpCodec } from '@rserpool/pool-engine';
 import { type EnrpMessage, poolHandle } from '@rserpool/wire';
 import { Network, PoolElement, Registrar } from 'rserpool';
 import { afterEach, describe, expect, test } from 'vitest';

@@ -1,5 +1,5 @@
 // Every role against every operation, at registrars and a server that are processes of their own.
-import { asapCodec, denialIn } from '@rserpool/core';
+import { asapCodec, denialIn } from '@rserpool/pool-engine';
 import { type AsapMessage, poolHandle } from '@rserpool/wire';
 import { logLine, Network, PoolElement, PoolUser, Registrar, type SecurityOptions, silent } from 'rserpool';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import * as current from 'rserpool';
 import { connect, serve } from 'rserpool/rpc';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { CallServer } from '../../call-engine/src/index.ts';
+import { CallServer } from '../../rpc-engine/src/index.ts';
 import { noOpenssl, TestAuthority } from '../../cli/test/test-certificates.ts';
 import { NodeHost } from '../../pool/src/network/node-host.ts';
 import { released } from '../../../test/releases/libraries.ts';

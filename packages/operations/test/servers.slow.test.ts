@@ -1,6 +1,6 @@
 // `rserpool/operations`, and what the commands say about servers that are not serving.
 import { readFileSync } from 'node:fs';
-import type { PoolView } from '@rserpool/web/view';
+import type { PoolView } from '@rserpool/live-page/view';
 import { PoolElement, type PoolElementOptions, Registrar, RSerPoolError, silent } from 'rserpool';
 import { connect, serve } from 'rserpool/rpc';
 import { expect, onTestFinished, test, vi } from 'vitest';

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import type { ComponentView } from '@rserpool/web/view';
+import type { ComponentView } from '@rserpool/live-page/view';
 import { lacks, missingLinux, missingProgram } from '@rserpool/testkit/needs';
 import { afterAll, describe, expect, test } from 'vitest';
 import { topScreen } from '../../cli/src/output/top-screen.ts';

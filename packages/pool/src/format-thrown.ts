@@ -1,7 +1,7 @@
 // Formats thrown values for logs. `util.inspect` is unsafe for that: HTTP and database clients attach their requests, configuration and
 // rows to their errors, credentials included.
 import { inspect, types } from 'node:util';
-import { redactCredentials } from '@rserpool/core';
+import { redactCredentials } from '@rserpool/pool-engine';
 import { describeValue } from './options/describe-value.ts';
 
 /** The only properties that are logged. Other strings can be secret too, such as `input` of an invalid URL or `detail` of PostgreSQL. */

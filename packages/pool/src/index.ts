@@ -38,7 +38,7 @@ export type {
   PoolState,
   RegistrarState,
 } from './registrar/registrar-state.ts';
-export { rfcTimers } from '@rserpool/core';
+export { rfcTimers } from '@rserpool/pool-engine';
 
 // Addresses, transports and security, for all of them.
 export { addressText, parseServiceAddress, WellKnownPort } from './network/address.ts';
@@ -92,7 +92,7 @@ export type {
   StateParts,
   StateRefusal,
   Timer,
-} from '@rserpool/core';
+} from '@rserpool/pool-engine';
 export type { ElementStatus, PolicyModule } from './policies/policy-module.ts';
 export type { TlsTransportOptions, TransportTiming } from '@rserpool/transport';
 export type {

@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import type { LogLevel } from '@rserpool/core';
+import type { LogLevel } from '@rserpool/pool-engine';
 import { performance, printToConsole } from '@rserpool/transport';
 import { idText } from '@rserpool/wire';
 import { addressText } from './network/address.ts';

@@ -1,5 +1,5 @@
 import { types } from 'node:util';
-import { TransportError } from '@rserpool/core';
+import { TransportError } from '@rserpool/pool-engine';
 
 /** Every `code` that an {@link RSerPoolError} can have. */
 export const ErrorCode = {

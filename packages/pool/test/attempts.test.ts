@@ -1,11 +1,17 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import type { Association, AssociationHandler, Channel, ChannelHandler, Selection } from '@rserpool/core';
+import type {
+  Association,
+  AssociationHandler,
+  Channel,
+  ChannelHandler,
+  Selection,
+} from '@rserpool/pool-engine';
 import { poolHandle } from '@rserpool/wire';
 import type { AsapMessage, MessageTransport } from '@rserpool/wire';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { denialCause } from '../../core/src/access/denial.ts';
+import { denialCause } from '../../pool-engine/src/access/denial.ts';
 import { ElementAttempts } from '../src/pool-user/element-attempts.ts';
 import { preSharedKeyTls } from '../src/index.ts';
 import { Network, type NetworkOptions } from '../src/network/network.ts';

@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { until } from '@rserpool/testkit/until';
 import { expect, test } from 'vitest';
-import type { Association, Message } from '@rserpool/core';
+import type { Association, Message } from '@rserpool/pool-engine';
 import { CauseCode, decodeAsap, decodeEnrp, encodeAsap, encodeEnrp, poolHandle } from '@rserpool/wire';
 import type { AsapMessage, EnrpMessage, MessageTransport } from '@rserpool/wire';
 import { Network } from '../src/index.ts';

@@ -1,6 +1,6 @@
 // What the end of a server does to messages and states, and what is logged. test/releases/deploys has the combinations.
 import { once } from 'node:events';
-import { PayloadProtocol } from '@rserpool/core';
+import { PayloadProtocol } from '@rserpool/pool-engine';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Log, ServedSession, Session, SessionOptions } from '../src/index.ts';

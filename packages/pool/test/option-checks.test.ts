@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { meantName } from '../../core/src/misspelling.ts';
+import { meantName } from '../../pool-engine/src/misspelling.ts';
 import { listenAddressFor } from '../src/pool-element/element-addresses.ts';
 import { poolElementChecks } from '../src/pool-element/pool-element-options.ts';
 import { poolUserChecks } from '../src/pool-user/pool-user.ts';

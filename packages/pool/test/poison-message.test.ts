@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SessionEngine } from '@rserpool/core';
-import type { AssociationHandler, ElementSelector, FailoverStarted } from '@rserpool/core';
+import { SessionEngine } from '@rserpool/pool-engine';
+import type { AssociationHandler, ElementSelector, FailoverStarted } from '@rserpool/pool-engine';
 import { until } from '@rserpool/testkit/until';
 import { poolHandle, textBytes } from '@rserpool/wire';
 import type { MessageTransport } from '@rserpool/wire';

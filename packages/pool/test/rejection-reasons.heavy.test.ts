@@ -1,4 +1,4 @@
-import type { PoolElementState } from '@rserpool/core';
+import type { PoolElementState } from '@rserpool/pool-engine';
 import { CauseCode } from '@rserpool/wire';
 import { expect, test } from 'vitest';
 import type { Log, RegistrarOptions } from '../src/index.ts';

@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
-import { maxCookieBytes, plainCookies, SealedCookies } from '@rserpool/core';
-import type { CookieOrder, SealedCookiesOptions } from '@rserpool/core';
+import { maxCookieBytes, plainCookies, SealedCookies } from '@rserpool/pool-engine';
+import type { CookieOrder, SealedCookiesOptions } from '@rserpool/pool-engine';
 import { poolHandle, poolHandleFromBytes } from '@rserpool/wire';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

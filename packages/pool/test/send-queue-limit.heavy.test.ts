@@ -1,5 +1,5 @@
 import { connect } from 'node:net';
-import { PayloadProtocol } from '@rserpool/core';
+import { PayloadProtocol } from '@rserpool/pool-engine';
 import { until } from '@rserpool/testkit/until';
 import { SctpUdpTransport, TcpTransport } from '@rserpool/transport';
 import { CauseCode, encodeAsap, poolHandle } from '@rserpool/wire';

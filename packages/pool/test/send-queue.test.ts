@@ -1,5 +1,5 @@
-import { checkMessage } from '@rserpool/core';
-import type { Message, SendResult } from '@rserpool/core';
+import { checkMessage } from '@rserpool/pool-engine';
+import type { Message, SendResult } from '@rserpool/pool-engine';
 import { expect, test } from 'vitest';
 import { SendQueue } from '../src/messages/send-queue.ts';
 

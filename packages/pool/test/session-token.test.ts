@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { maxCookieBytes } from '@rserpool/core';
+import { maxCookieBytes } from '@rserpool/pool-engine';
 import { poolHandle, textBytes } from '@rserpool/wire';
 import { expect, test } from 'vitest';
 import { decodeToken, encodeToken, maxPositionLength } from '../src/pool-user/session-token.ts';

@@ -1,5 +1,5 @@
 // Longer than most files, because the world and its dispatchers call each other, and its checks read both.
-import type { Association } from '@rserpool/core';
+import type { Association } from '@rserpool/pool-engine';
 import type { MessageTransport } from '@rserpool/wire';
 import {
   CallbackEvent,
@@ -7,8 +7,8 @@ import {
   VirtualNetwork,
   VirtualTransport,
   WorldViolation,
-} from '@rserpool/world';
-import type { RandomStream, VirtualNode } from '@rserpool/world';
+} from '@rserpool/virtual-network';
+import type { RandomStream, VirtualNode } from '@rserpool/virtual-network';
 import { PartnerLink } from '../src/recovery/partner-link.ts';
 import { Partnership } from '../src/recovery/partnership.ts';
 import type { Address, SipAddress } from '../src/sessions/address.ts';

@@ -1,4 +1,4 @@
-import { VirtualClock, VirtualHost } from '@rserpool/world';
+import { VirtualClock, VirtualHost } from '@rserpool/virtual-network';
 import { expect, test, vi } from 'vitest';
 import type { Address } from '../src/sessions/address.ts';
 import type { SipServer } from '../src/sessions/call.ts';

@@ -1,8 +1,8 @@
 // Two dispatchers with one call, while links between them, the phones and the server are cut. The engines are real. The virtual IP,
 // the neighbours' ARP entries and the probes are a model, which system/cuts.slow.test.ts compares with real hosts.
-import type { Association } from '@rserpool/core';
-import { VirtualClock, VirtualNetwork, VirtualTransport } from '@rserpool/world';
-import type { VirtualNode } from '@rserpool/world';
+import type { Association } from '@rserpool/pool-engine';
+import { VirtualClock, VirtualNetwork, VirtualTransport } from '@rserpool/virtual-network';
+import type { VirtualNode } from '@rserpool/virtual-network';
 import { ServerHealth, probeIntervalMs } from '../src/availability/server-health.ts';
 import { PartnerLink } from '../src/recovery/partner-link.ts';
 import { Partnership } from '../src/recovery/partnership.ts';

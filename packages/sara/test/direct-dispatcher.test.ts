@@ -1,4 +1,4 @@
-import { VirtualClock, VirtualHost } from '@rserpool/world';
+import { VirtualClock, VirtualHost } from '@rserpool/virtual-network';
 import { expect, test } from 'vitest';
 import { DirectDispatcher } from '../src/sessions/sip/direct-dispatcher.ts';
 import { own, phone, request, servers } from './signalling.ts';

@@ -1,4 +1,4 @@
-import type { RandomStream } from '@rserpool/world';
+import type { RandomStream } from '@rserpool/virtual-network';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { recordedAnswer, recording } from './rtsp-recording.ts';

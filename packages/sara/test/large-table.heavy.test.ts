@@ -1,4 +1,4 @@
-import { VirtualClock, VirtualHost } from '@rserpool/world';
+import { VirtualClock, VirtualHost } from '@rserpool/virtual-network';
 import { expect, test } from 'vitest';
 import { untilHandedOver } from '../src/recovery/handover.ts';
 import type { PartnerMessage } from '../src/recovery/partner-messages.ts';

@@ -1,5 +1,5 @@
 // Dispatchers before 0.8.0 whose messages lack what is now required.
-import { VirtualClock, VirtualNetwork, VirtualTransport } from '@rserpool/world';
+import { VirtualClock, VirtualNetwork, VirtualTransport } from '@rserpool/virtual-network';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { PartnerLink } from '../src/recovery/partner-link.ts';
 import type { Role } from '../src/recovery/partner-messages.ts';

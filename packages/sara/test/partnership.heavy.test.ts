@@ -1,4 +1,4 @@
-import { VirtualClock, VirtualHost } from '@rserpool/world';
+import { VirtualClock, VirtualHost } from '@rserpool/virtual-network';
 import { describe, expect, test } from 'vitest';
 import { Partnership } from '../src/recovery/partnership.ts';
 import { Replication } from '../src/recovery/replication.ts';

@@ -1,4 +1,4 @@
-import type { VirtualNode } from '@rserpool/world';
+import type { VirtualNode } from '@rserpool/virtual-network';
 import { CallWorld } from './call-world.ts';
 import { RoamingPhone } from './virtual-roaming-phone.ts';
 import type { Account } from './virtual-roaming-phone.ts';

@@ -1,4 +1,4 @@
-import { VirtualClock, VirtualHost } from '@rserpool/world';
+import { VirtualClock, VirtualHost } from '@rserpool/virtual-network';
 import { addressText, transportName } from '../src/sessions/address.ts';
 import type { Address, SipAddress } from '../src/sessions/address.ts';
 import { callKey } from '../src/sessions/call.ts';

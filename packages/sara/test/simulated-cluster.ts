@@ -1,8 +1,8 @@
-import { policyDefinitions } from '@rserpool/core';
-import type { PolicyMember, PolicyOrder } from '@rserpool/core';
+import { policyDefinitions } from '@rserpool/pool-engine';
+import type { PolicyMember, PolicyOrder } from '@rserpool/pool-engine';
 import type { Policy } from '@rserpool/wire';
-import { VirtualClock, VirtualHost } from '@rserpool/world';
-import type { RandomStream } from '@rserpool/world';
+import { VirtualClock, VirtualHost } from '@rserpool/virtual-network';
+import type { RandomStream } from '@rserpool/virtual-network';
 import { AdmissionControl } from '../src/admission/admission-control.ts';
 import type { AdmissionOptions } from '../src/admission/admission-control.ts';
 import type { Sa2cParameters } from '../src/admission/sa2c.ts';

@@ -1,4 +1,4 @@
-import type { Host } from '@rserpool/core';
+import type { Host } from '@rserpool/pool-engine';
 import type { CallTableEvents } from '../src/sessions/call-table.ts';
 import type { DispatcherHost } from '../src/sessions/protocol.ts';
 

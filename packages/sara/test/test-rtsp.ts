@@ -1,4 +1,4 @@
-import { VirtualClock, VirtualHost } from '@rserpool/world';
+import { VirtualClock, VirtualHost } from '@rserpool/virtual-network';
 import type { Address } from '../src/sessions/address.ts';
 import { callKey } from '../src/sessions/call.ts';
 import type { Call, SipServer } from '../src/sessions/call.ts';

@@ -1,4 +1,4 @@
-import { VirtualClock, VirtualHost } from '@rserpool/world';
+import { VirtualClock, VirtualHost } from '@rserpool/virtual-network';
 import { expect, test } from 'vitest';
 import { Replication } from '../src/recovery/replication.ts';
 import { parseSip } from '../src/sessions/sip/sip-message.ts';

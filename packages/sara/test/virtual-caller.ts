@@ -1,4 +1,4 @@
-import type { VirtualNode } from '@rserpool/world';
+import type { VirtualNode } from '@rserpool/virtual-network';
 import { audioDescription } from '../src/demo/answering-server.ts';
 import { addressText } from '../src/sessions/address.ts';
 import type { Address } from '../src/sessions/address.ts';

@@ -1,4 +1,4 @@
-import type { VirtualNode } from '@rserpool/world';
+import type { VirtualNode } from '@rserpool/virtual-network';
 import type { SipAddress } from '../src/sessions/address.ts';
 import type { Flow } from '../src/sessions/sip/flows.ts';
 import type { CallWorld } from './call-world.ts';

@@ -1,4 +1,4 @@
-import type { VirtualNode } from '@rserpool/world';
+import type { VirtualNode } from '@rserpool/virtual-network';
 import { parseSip } from '../src/sessions/sip/sip-message.ts';
 import type { SipMessage } from '../src/sessions/sip/sip-message.ts';
 import { headerOf, withHeader, writeMessage } from '../src/sessions/text-message.ts';

@@ -1,4 +1,4 @@
-import type { VirtualNode } from '@rserpool/world';
+import type { VirtualNode } from '@rserpool/virtual-network';
 import type { Transport } from '../src/sessions/address.ts';
 import { parseSip } from '../src/sessions/sip/sip-message.ts';
 import type { SipMessage } from '../src/sessions/sip/sip-message.ts';

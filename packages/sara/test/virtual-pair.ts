@@ -1,6 +1,6 @@
 import type { MessageTransport } from '@rserpool/wire';
-import { VirtualClock, VirtualNetwork, VirtualTransport } from '@rserpool/world';
-import type { VirtualNode } from '@rserpool/world';
+import { VirtualClock, VirtualNetwork, VirtualTransport } from '@rserpool/virtual-network';
+import type { VirtualNode } from '@rserpool/virtual-network';
 import { PartnerLink } from '../src/recovery/partner-link.ts';
 import { Partnership } from '../src/recovery/partnership.ts';
 import type { Call } from '../src/sessions/call.ts';

@@ -1,4 +1,4 @@
-import type { VirtualNode } from '@rserpool/world';
+import type { VirtualNode } from '@rserpool/virtual-network';
 import { audioDescription } from '../src/demo/answering-server.ts';
 import { isAbandoned, isLiveCall } from '../src/sessions/call.ts';
 import { parseSip } from '../src/sessions/sip/sip-message.ts';

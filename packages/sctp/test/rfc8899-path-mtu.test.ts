@@ -1,4 +1,4 @@
-import { VirtualClock } from '@rserpool/world';
+import { VirtualClock } from '@rserpool/virtual-network';
 import { expect, test } from 'vitest';
 import { MemoryHub, SctpEndpoint, nodeHmac } from '../src/index.ts';
 import type { PacketLink, SctpHost } from '../src/index.ts';

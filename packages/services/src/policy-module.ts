@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
-import { describeThrown } from '@rserpool/core';
+import { describeThrown } from '@rserpool/pool-engine';
 import type { PolicyModule } from '@rserpool/pool';
 import { assertPolicyModule, isPolicyDefinition, policyExportsOf } from '@rserpool/pool/internal';
 import { makePolicy, readPolicySource } from './policy-parameters.ts';

@@ -1,4 +1,4 @@
-import { meantName } from '@rserpool/core';
+import { meantName } from '@rserpool/pool-engine';
 
 /** `./mine.mjs:choices=2:sticky=true`, as `--policy-module` and the simulator take a policy. */
 export interface PolicySource {

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { until } from '@rserpool/testkit/until';
-import { VirtualClock, VirtualHost } from '@rserpool/world';
+import { VirtualClock, VirtualHost } from '@rserpool/virtual-network';
 import type { PoolElement, ServedSession } from 'rserpool';
 import { expect, test } from 'vitest';
 import { RequestedJob, ServedJob, SharedProcessor } from '../src/calcapp/index.ts';

@@ -1,8 +1,8 @@
-import { PoolElementEngine, ServedSession, plainCookies } from '@rserpool/core';
-import type { ChannelHandler, Message } from '@rserpool/core';
+import { PoolElementEngine, ServedSession, plainCookies } from '@rserpool/pool-engine';
+import type { ChannelHandler, Message } from '@rserpool/pool-engine';
 import { SharedProcessor } from '@rserpool/services/calcapp';
 import type { JobElement } from '@rserpool/services/calcapp';
-import type { RandomStream, VirtualHost } from '@rserpool/world';
+import type { RandomStream, VirtualHost } from '@rserpool/virtual-network';
 import type { AsapMessage, MessageTransport } from '@rserpool/wire';
 import { elementPolicy } from './element-policy.ts';
 import type { ElementPolicy } from './element-policy.ts';

@@ -1,4 +1,4 @@
-import type { RandomStream } from '@rserpool/world';
+import type { RandomStream } from '@rserpool/virtual-network';
 
 /** How fast the elements of a LAN are, relative to each other. Together they are as fast as if all were equal. */
 export type Capacities =

@@ -1,4 +1,4 @@
-import { PolicyRegistry, policyDefinitions } from '@rserpool/core';
+import { PolicyRegistry, policyDefinitions } from '@rserpool/pool-engine';
 import { reportedPolicy } from '@rserpool/pool/internal';
 import type { ElementStatus } from '@rserpool/services/calcapp';
 import { policyValues } from '@rserpool/wire';

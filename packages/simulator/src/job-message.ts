@@ -1,4 +1,4 @@
-import type { Message } from '@rserpool/core';
+import type { Message } from '@rserpool/pool-engine';
 import type { Job, JobMessageType } from '@rserpool/services/calcapp';
 import { poolHandle } from '@rserpool/wire';
 

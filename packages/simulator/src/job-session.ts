@@ -1,4 +1,4 @@
-import type { Message, ServedSession, ServedSessionHandler } from '@rserpool/core';
+import type { Message, ServedSession, ServedSessionHandler } from '@rserpool/pool-engine';
 import { ServedJob } from '@rserpool/services/calcapp';
 import type { Job, JobElement, JobMessageType, UserLink } from '@rserpool/services/calcapp';
 import { JobMessage } from './job-message.ts';

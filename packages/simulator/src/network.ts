@@ -1,6 +1,6 @@
-import { ScheduledEvent, VirtualHost, theWorld } from '@rserpool/world';
-import type { EventOwner, VirtualClock } from '@rserpool/world';
-import type { Channel, ChannelConnector, DownReason, Message } from '@rserpool/core';
+import { ScheduledEvent, VirtualHost, theWorld } from '@rserpool/virtual-network';
+import type { EventOwner, VirtualClock } from '@rserpool/virtual-network';
+import type { Channel, ChannelConnector, DownReason, Message } from '@rserpool/pool-engine';
 import type { MessageTransport } from '@rserpool/wire';
 
 /** A process and its address: when it dies, what it has scheduled does not happen. */

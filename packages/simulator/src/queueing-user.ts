@@ -1,4 +1,4 @@
-import { PoolUserEngine, SessionEngine } from '@rserpool/core';
+import { PoolUserEngine, SessionEngine } from '@rserpool/pool-engine';
 import type {
   ElementSelector,
   FailoverCompleted,
@@ -7,11 +7,11 @@ import type {
   Selection,
   SessionHandler,
   Timer,
-} from '@rserpool/core';
+} from '@rserpool/pool-engine';
 import { JobQueue, RequestedJob, arrivalsOf, rejectionPauseMs } from '@rserpool/services/calcapp';
 import type { JobMessageType, JobTimeouts, PoolLink, QueuedJob } from '@rserpool/services/calcapp';
 import type { PoolHandle } from '@rserpool/wire';
-import type { VirtualHost } from '@rserpool/world';
+import type { VirtualHost } from '@rserpool/virtual-network';
 import { JobMessage, calculationPool } from './job-message.ts';
 import { Machine, SilentHost } from './network.ts';
 import type { LoggedRequest } from './request-log.ts';

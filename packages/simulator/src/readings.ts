@@ -1,4 +1,4 @@
-import { RandomStream } from '@rserpool/world';
+import { RandomStream } from '@rserpool/virtual-network';
 import type { MeasureReading, Place, Point, Reading } from './experiment.ts';
 import { areMet, falling, rising } from './margins.ts';
 import { measures } from './measures.ts';

@@ -1,4 +1,4 @@
-import { defaultTimers, poolElementDefaults } from '@rserpool/core';
+import { defaultTimers, poolElementDefaults } from '@rserpool/pool-engine';
 import type { PolicyModule } from '@rserpool/services/calcapp';
 import type { PolicyName } from '@rserpool/wire';
 import type { Capacities } from './capacities.ts';

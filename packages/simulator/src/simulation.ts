@@ -1,6 +1,6 @@
-import { RegistrarEngine, defaultTimers } from '@rserpool/core';
-import type { Message, PolicyRegistry } from '@rserpool/core';
-import { VirtualClock } from '@rserpool/world';
+import { RegistrarEngine, defaultTimers } from '@rserpool/pool-engine';
+import type { Message, PolicyRegistry } from '@rserpool/pool-engine';
+import { VirtualClock } from '@rserpool/virtual-network';
 import type { AsapMessage, EnrpMessage, MessageTransport } from '@rserpool/wire';
 import { drawCapacities } from './capacities.ts';
 import { CalculationElement } from './calculation-element.ts';

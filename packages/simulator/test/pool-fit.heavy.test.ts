@@ -1,4 +1,4 @@
-import { RandomStream } from '@rserpool/world';
+import { RandomStream } from '@rserpool/virtual-network';
 import { expect, test } from 'vitest';
 import { openWorkload, type Scenario, studyOf } from '../src/index.ts';
 import { assumptionsOf } from '../src/workload/assumptions.ts';

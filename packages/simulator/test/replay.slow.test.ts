@@ -1,4 +1,4 @@
-import { RandomStream } from '@rserpool/world';
+import { RandomStream } from '@rserpool/virtual-network';
 import { expect, test } from 'vitest';
 import { estimateOf, openWorkload, simulate, studyOf } from '../src/index.ts';
 import type { Concurrency, Results, Scenario, Workload } from '../src/index.ts';

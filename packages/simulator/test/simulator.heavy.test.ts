@@ -1,4 +1,4 @@
-import { policyDefinitions } from '@rserpool/core';
+import { policyDefinitions } from '@rserpool/pool-engine';
 import { expect, test } from 'vitest';
 import { describeParameters, estimate, scenarioDefaults, simulate } from '../src/index.ts';
 import type { Results, Scenario, TimedEvent } from '../src/index.ts';

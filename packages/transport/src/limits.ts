@@ -1,4 +1,4 @@
-import { SharedPlaces, TransportError } from '@rserpool/core';
+import { SharedPlaces, TransportError } from '@rserpool/pool-engine';
 
 /** Limits how much memory a peer or a careless application can make this process use. */
 export interface TransportLimits {

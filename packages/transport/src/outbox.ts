@@ -1,5 +1,5 @@
-import { messageOverheadBytes } from '@rserpool/core';
-import type { Message } from '@rserpool/core';
+import { messageOverheadBytes } from '@rserpool/pool-engine';
+import type { Message } from '@rserpool/pool-engine';
 
 /**
  * The unacknowledged messages of an association, oldest first: those that were sent, and then those that were not. If the association is lost,

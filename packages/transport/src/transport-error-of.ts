@@ -1,5 +1,5 @@
-import { TransportError } from '@rserpool/core';
-import type { TransportErrorCode } from '@rserpool/core';
+import { TransportError } from '@rserpool/pool-engine';
+import type { TransportErrorCode } from '@rserpool/pool-engine';
 
 const codesOfSystemErrors: Readonly<Partial<Record<string, TransportErrorCode>>> = {
   EADDRINUSE: 'address-in-use',

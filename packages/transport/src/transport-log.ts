@@ -1,4 +1,4 @@
-import type { Host, LogLevel } from '@rserpool/core';
+import type { Host, LogLevel } from '@rserpool/pool-engine';
 import { maxLogEntriesPerSecond } from './limits.ts';
 import { setTimeout } from './real-time.ts';
 

@@ -1,4 +1,4 @@
-import type { Association, AssociationHandler, Endpoint, TransportPort } from '@rserpool/core';
+import type { Association, AssociationHandler, Endpoint, TransportPort } from '@rserpool/pool-engine';
 import type { MessageTransport } from '@rserpool/wire';
 
 type Protocol = MessageTransport['protocol'];

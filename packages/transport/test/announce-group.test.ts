@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { isIP } from 'node:net';
 import { lacks, missingLoopbackMulticast, missingPosix } from '@rserpool/testkit/needs';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { TransportError } from '@rserpool/core';
+import { TransportError } from '@rserpool/pool-engine';
 import type { AnnounceGroupOptions, DatagramSource } from '../src/udp-multicast/announce-group.ts';
 import { openAnnounceGroup } from '../src/udp-multicast/announce-group.ts';
 import { unusedPort } from './support/unused-port.ts';

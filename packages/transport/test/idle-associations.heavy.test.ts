@@ -1,9 +1,9 @@
-import type { AssociationHandler } from '@rserpool/core';
+import type { AssociationHandler } from '@rserpool/pool-engine';
 import { MemoryHub, nodeHmac } from '@rserpool/sctp';
 import type { MemoryLink, SctpHost } from '@rserpool/sctp';
 import type { MessageTransport } from '@rserpool/wire';
 import { expect, test } from 'vitest';
-import { VirtualClock, VirtualHost } from '@rserpool/world';
+import { VirtualClock, VirtualHost } from '@rserpool/virtual-network';
 import { OwnSctpTransport } from '../src/sctp-udp/own-sctp-transport.ts';
 import type { TakenPort } from '../src/sctp-udp/sctp-links.ts';
 

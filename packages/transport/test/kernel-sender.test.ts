@@ -1,4 +1,4 @@
-import type { Message } from '@rserpool/core';
+import type { Message } from '@rserpool/pool-engine';
 import { lacks, missingPosix } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
 import { beforeEach, describe, expect, it } from 'vitest';

@@ -1,5 +1,5 @@
-import { messageOverheadBytes } from '@rserpool/core';
-import type { Message } from '@rserpool/core';
+import { messageOverheadBytes } from '@rserpool/pool-engine';
+import type { Message } from '@rserpool/pool-engine';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Outbox } from '../src/outbox.ts';

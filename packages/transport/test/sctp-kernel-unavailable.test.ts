@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { TransportError } from '@rserpool/core';
+import { TransportError } from '@rserpool/pool-engine';
 import { SctpKernelTransport } from '../src/sctp-kernel/sctp-kernel-transport.ts';
 
 /** The lab (npm run lab) tests the whole transport, because its kernel has SCTP. */

@@ -1,5 +1,5 @@
-import { TransportError } from '@rserpool/core';
-import type { Association, AssociationHandler, DownReason, Message } from '@rserpool/core';
+import { TransportError } from '@rserpool/pool-engine';
+import type { Association, AssociationHandler, DownReason, Message } from '@rserpool/pool-engine';
 import { SctpSocket, UdpLink } from '@rserpool/sctp';
 import { freePorts } from '@rserpool/testkit';
 import { lacks, missingAddress, missingIcmpErrors } from '@rserpool/testkit/needs';

@@ -2,7 +2,7 @@ import { connect, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import { until } from '@rserpool/testkit/until';
 import { expect, test } from 'vitest';
-import type { DownReason } from '@rserpool/core';
+import type { DownReason } from '@rserpool/pool-engine';
 import { encodeControlFrame } from '@rserpool/wire';
 import { transportLimits, transportTiming, unfinishedBytes } from '../src/limits.ts';
 import { TcpAssociation } from '../src/tcp/tcp-association.ts';

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { Socket, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
-import { TransportError } from '@rserpool/core';
+import { TransportError } from '@rserpool/pool-engine';
 import type { MessageTransport } from '@rserpool/wire';
 import { lacks, missingAddress } from '@rserpool/testkit/needs';
 import { describe, expect, it, vi } from 'vitest';

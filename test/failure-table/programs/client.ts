@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PoolAgent } from '@rserpool/gateway/agent';
-import { planJob, runJobs } from '@rserpool/run';
+import { planJob, runJobs } from '@rserpool/jobs';
 import { Phone, SaraDispatcher } from '@rserpool/sara';
 import { PoolUser } from 'rserpool';
 import { connect } from 'rserpool/rpc';

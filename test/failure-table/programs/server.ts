@@ -45,7 +45,7 @@ const starts: Record<Kind, (options: ReturnType<typeof networkOf> & typeof commo
     return PoolElement.register({ ...options, pool: 'sara', service: `udp://${host}:${port}` });
   },
   run: async (options) => {
-    const { serveScripting } = await import('@rserpool/run');
+    const { serveScripting } = await import('@rserpool/jobs');
     return serveScripting({ ...options, pool: 'run', listen, jobs: 1, allowUnsigned: true });
   },
 };

@@ -1,6 +1,6 @@
 // The commands that are registrars, servers and clients of pools.
 import assert from 'node:assert/strict';
-import { runJobs, serveScripting } from '@rserpool/run';
+import { runJobs, serveScripting } from '@rserpool/jobs';
 import { serveCalcApp, servePingPong } from '@rserpool/services';
 import { Registrar, silent } from 'rserpool';
 import type { Job } from '../job.ts';

@@ -1,4 +1,4 @@
-import type { Association, AssociationHandler, DownReason, Endpoint, Message } from '@rserpool/core';
+import type { Association, AssociationHandler, DownReason, Endpoint, Message } from '@rserpool/pool-engine';
 import { SctpKernelTransport } from '@rserpool/transport';
 import { KernelAssociation } from '../../../packages/transport/src/sctp-kernel/kernel-association.ts';
 import { TallyKeeper, numberedMessage } from '../support/numbered-messages.ts';

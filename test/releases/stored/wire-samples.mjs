@@ -1,7 +1,7 @@
 // What the programs wire-additions*.mjs share. A sample has what this build writes (`written`), and a function that reads a release's record of that (`read`).
 import { readFileSync } from 'node:fs';
 import * as wire from '@rserpool/wire';
-import { callMessage, readRequest } from './node_modules/@rserpool/call-engine/dist/call-messages.js';
+import { callMessage, readRequest } from './node_modules/@rserpool/rpc-engine/dist/call-messages.js';
 import { textOf } from './node_modules/@rserpool/sara/dist/recovery/partner-messages.js';
 import { Partnership } from './node_modules/@rserpool/sara/dist/recovery/partnership.js';
 import { CallTable } from './node_modules/@rserpool/sara/dist/sessions/call-table.js';

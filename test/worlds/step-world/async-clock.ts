@@ -1,7 +1,7 @@
 import { setImmediate as promisesSettled } from 'node:timers/promises';
-import type { Host, Timer } from '@rserpool/core';
-import { theWorld } from '@rserpool/world';
-import type { VirtualClock } from '@rserpool/world';
+import type { Host, Timer } from '@rserpool/pool-engine';
+import { theWorld } from '@rserpool/virtual-network';
+import type { VirtualClock } from '@rserpool/virtual-network';
 
 /**
  * Runs a clock for code with promises, which settle after each event. The library's client has no host, so the global timers and

@@ -1,7 +1,7 @@
-import type { PendingCall } from '@rserpool/call-engine';
-import type { Host } from '@rserpool/core';
+import type { PendingCall } from '@rserpool/rpc-engine';
+import type { Host } from '@rserpool/pool-engine';
 import { Draw } from '@rserpool/testkit';
-import type { PoolWorld } from '@rserpool/world';
+import type { PoolWorld } from '@rserpool/virtual-network';
 
 /** Of a journal, as docs/reference/formats/calls.md describes it. */
 export interface Entry {

@@ -1,4 +1,4 @@
-import type { CallClient } from '@rserpool/call-engine';
+import type { CallClient } from '@rserpool/rpc-engine';
 import { sleep } from './async-clock.ts';
 import type { Books, Job } from './books.ts';
 import { callByName, remoteObject, saveSession, sessionOf } from './library.ts';

@@ -1,4 +1,4 @@
-import type { Host } from '@rserpool/core';
+import type { Host } from '@rserpool/pool-engine';
 import type { StepOptions } from 'rserpool/rpc';
 import { sleep } from './async-clock.ts';
 import type { Books, Job } from './books.ts';

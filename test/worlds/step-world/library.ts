@@ -1,8 +1,8 @@
 // What `serve` and `connect` put together, on the hosts of a virtual world.
-import { CallScheduler, CallServer } from '@rserpool/call-engine';
-import type { JournalCipher, RunningCall, ServedCall } from '@rserpool/call-engine';
-import { ServedSession, plainCookies } from '@rserpool/core';
-import type { ElementService, ServiceContext, UserProcess } from '@rserpool/world';
+import { CallScheduler, CallServer } from '@rserpool/rpc-engine';
+import type { JournalCipher, RunningCall, ServedCall } from '@rserpool/rpc-engine';
+import { ServedSession, plainCookies } from '@rserpool/pool-engine';
+import type { ElementService, ServiceContext, UserProcess } from '@rserpool/virtual-network';
 import type { CallingPool } from '../../../packages/rserpool/src/calls/client/calling-pool.ts';
 import { Handlers } from '../../../packages/rserpool/src/calls/server/handlers.ts';
 import type { ServiceOptions } from '../../../packages/rserpool/src/calls/server/serve-options.ts';

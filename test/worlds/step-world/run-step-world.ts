@@ -1,5 +1,5 @@
 import { sealOf } from '@rserpool/testkit';
-import { PoolWorld } from '@rserpool/world';
+import { PoolWorld } from '@rserpool/virtual-network';
 import { runUntil } from './async-clock.ts';
 import { Books } from './books.ts';
 import { Customer, watchCalls } from './customer.ts';

@@ -1,5 +1,5 @@
 // The handlers that the servers of a world have.
-import type { Host } from '@rserpool/core';
+import type { Host } from '@rserpool/pool-engine';
 import type { Step } from 'rserpool/rpc';
 import { sleep } from './async-clock.ts';
 import type { Books, Job } from './books.ts';

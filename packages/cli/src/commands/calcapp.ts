@@ -4,7 +4,7 @@ import type { CompletedJob, ServiceOptions } from '@rserpool/services';
 import { arrivalsOf } from '@rserpool/services/calcapp';
 import type { Arrival } from '@rserpool/services/calcapp';
 import { idText } from '@rserpool/wire';
-import { RandomStream } from '@rserpool/world';
+import { RandomStream } from '@rserpool/virtual-network';
 import { ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { duration, flag, inGroup, integer, text, withDefault } from '../settings/setting.ts';

@@ -1,8 +1,8 @@
 import { demoProblems, type Invitation, invitationText, parseInvitation } from '@rserpool/demo';
 import { transportNames } from '@rserpool/pool';
 import { parseHostAndPort } from '@rserpool/pool/internal';
-import { type PoolEvent, sentenceOf } from '@rserpool/web/events';
-import { plainSentence } from '@rserpool/web/plain-words';
+import { type PoolEvent, sentenceOf } from '@rserpool/live-page/events';
+import { plainSentence } from '@rserpool/live-page/plain-words';
 import { ExitCode } from '../exit-code.ts';
 import type { Output } from '../output/output.ts';
 import { printDemoResult } from '../output/print-demo-result.ts';

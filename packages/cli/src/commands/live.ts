@@ -6,7 +6,7 @@ import { ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { text } from '../settings/setting.ts';
 
-/** `rserpool live`: the page of `@rserpool/web`, which needs no server. */
+/** `rserpool live`: the page of `@rserpool/live-page`, which needs no server. */
 export const liveCommand = defineCommand({
   name: 'live',
   summary: 'watch a pool survive in your browser: print the address of a page in which one runs',

@@ -1,4 +1,9 @@
-import { defaultRegistrarLimits, defaultTimers, PayloadProtocol, type RegistrarEvent } from '@rserpool/core';
+import {
+  defaultRegistrarLimits,
+  defaultTimers,
+  PayloadProtocol,
+  type RegistrarEvent,
+} from '@rserpool/pool-engine';
 import { reportStatus, type StatusReporter } from '@rserpool/operations';
 import { addressText, type Log, Registrar, type RegistrarOptions } from '@rserpool/pool';
 import {

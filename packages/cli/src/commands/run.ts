@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { reportUserStatus } from '@rserpool/operations';
 import type { Log } from '@rserpool/pool';
-import { runJobs, runPpid, splitCommandLine } from '@rserpool/run';
+import { runJobs, runPpid, splitCommandLine } from '@rserpool/jobs';
 import { ExitCode } from '../exit-code.ts';
 import { RunTerminal } from '../output/run-progress.ts';
 import { type CommandMaker, defineCommand } from '../program/define-command.ts';

@@ -1,4 +1,4 @@
-import { PayloadProtocol } from '@rserpool/core';
+import { PayloadProtocol } from '@rserpool/pool-engine';
 import { type ComponentStatus, reportStatus, sessionsText, type StatusReporter } from '@rserpool/operations';
 import { fromWirePolicy, type PoolElement } from '@rserpool/pool';
 import { readVariable } from '@rserpool/pool/internal';

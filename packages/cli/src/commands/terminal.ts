@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline';
 import { setTimeout } from 'node:timers/promises';
-import { PayloadProtocol } from '@rserpool/core';
+import { PayloadProtocol } from '@rserpool/pool-engine';
 import { reportUserStatus } from '@rserpool/operations';
 import { PoolUser, type Session } from '@rserpool/pool';
 import { echoPool } from '@rserpool/services';

@@ -6,8 +6,8 @@ import {
   ConversationRunError,
   parseConversation,
   runConversation,
-} from '@rserpool/world';
-import type { Conversation, ConversationOptions, ConversationResult } from '@rserpool/world';
+} from '@rserpool/virtual-network';
+import type { Conversation, ConversationOptions, ConversationResult } from '@rserpool/virtual-network';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import type { Output } from '../output/output.ts';
 import { defineCommand } from '../program/define-command.ts';

@@ -1,6 +1,6 @@
 import type { DemoMove, DemoResult } from '@rserpool/demo';
-import { nameOf } from '@rserpool/web/cast';
-import { counted } from '@rserpool/web/events';
+import { nameOf } from '@rserpool/live-page/cast';
+import { counted } from '@rserpool/live-page/events';
 import type { Output } from './output.ts';
 
 /** Prints the demo's last screen. Its totals have the names and values of those on the live page. */

@@ -1,4 +1,4 @@
-import type { RegistrarEvent, RemovalReason } from '@rserpool/core';
+import type { RegistrarEvent, RemovalReason } from '@rserpool/pool-engine';
 import { userAddressText } from '@rserpool/operations';
 import { logLine, type Registrar } from '@rserpool/pool';
 import { idText, poolHandleText } from '@rserpool/wire';

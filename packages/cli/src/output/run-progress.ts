@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { Socket } from 'node:net';
-import type { RunProgress } from '@rserpool/run';
+import type { RunProgress } from '@rserpool/jobs';
 
 const intervalMs = 500;
 const logIntervalMs = 10_000;

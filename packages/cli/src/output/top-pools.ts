@@ -1,4 +1,4 @@
-import type { ComponentView } from '@rserpool/web/view';
+import type { ComponentView } from '@rserpool/live-page/view';
 import { tableText } from './output.ts';
 import { shortHostName, shortName } from './short-names.ts';
 

@@ -1,4 +1,4 @@
-import type { ComponentView, PoolView } from '@rserpool/web/view';
+import type { ComponentView, PoolView } from '@rserpool/live-page/view';
 import { tableText } from './output.ts';
 import { shortHostName, shortName } from './short-names.ts';
 import { poolTable } from './top-pools.ts';

@@ -3,7 +3,7 @@ import { addAbortListener } from 'node:events';
 import { closeSync } from 'node:fs';
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
-import type { RunJobsOptions } from '@rserpool/run';
+import type { RunJobsOptions } from '@rserpool/jobs';
 import { isUnderNohup } from './nohup.ts';
 import { guardPipe } from './pipe-guard.ts';
 

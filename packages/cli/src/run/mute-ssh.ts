@@ -2,7 +2,7 @@
 // So ssh gets a program for its questions that ends the whole login.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { usableTmpdir } from '@rserpool/run';
+import { usableTmpdir } from '@rserpool/jobs';
 import { hasControllingTerminal } from './controlling-terminal.ts';
 
 let program: string | undefined;

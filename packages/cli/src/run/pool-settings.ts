@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseHostAndPort } from '@rserpool/pool/internal';
-import { hasOnlyPrivateMachines, readLogins, type RunJobsOptions } from '@rserpool/run';
+import { hasOnlyPrivateMachines, readLogins, type RunJobsOptions } from '@rserpool/jobs';
 import { wrongOption } from '../settings/option-file.ts';
 import { optionTexts } from '../settings/read-settings.ts';
 import { duration, inGroup, integer, parsed, type SettingValues, text, texts } from '../settings/setting.ts';

@@ -1,4 +1,4 @@
-import { hasOnlyPrivateMachines, hasOnlyThisMachine, isExported, type RunJobsOptions } from '@rserpool/run';
+import { hasOnlyPrivateMachines, hasOnlyThisMachine, isExported, type RunJobsOptions } from '@rserpool/jobs';
 import { bringsMachines } from './pool-settings.ts';
 import { envNames, namesFiles } from './run-options.ts';
 import type { RunValues } from './run-settings.ts';

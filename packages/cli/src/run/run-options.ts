@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { isAbsolute, resolve, sep } from 'node:path';
-import { type CommandLine, isExported, type RunJobsOptions, splitCommandLine } from '@rserpool/run';
+import { type CommandLine, isExported, type RunJobsOptions, splitCommandLine } from '@rserpool/jobs';
 import { wrongOption } from '../settings/option-file.ts';
 import { bringsMachines, poolOptions, usesSsh } from './pool-settings.ts';
 import { blockBytes, type RunValues } from './run-settings.ts';

@@ -1,4 +1,4 @@
-import { defaultKeepMs, type Limit, parseHalt, type RunJobsOptions, scriptingPool } from '@rserpool/run';
+import { defaultKeepMs, type Limit, parseHalt, type RunJobsOptions, scriptingPool } from '@rserpool/jobs';
 import {
   choice,
   duration,

@@ -1,5 +1,5 @@
 import type { PoolElement } from '@rserpool/pool';
-import { serveScripting } from '@rserpool/run';
+import { serveScripting } from '@rserpool/jobs';
 import type { ServiceOptions } from '@rserpool/services';
 import { flag, inGroup, integer, type SettingValues, text } from '../settings/setting.ts';
 import { respectNohup } from './hang-up.ts';

@@ -1,4 +1,4 @@
-import { PolicyRegistry, policyDefinitions } from '@rserpool/core';
+import { PolicyRegistry, policyDefinitions } from '@rserpool/pool-engine';
 import type { Log, PolicyModule } from '@rserpool/pool';
 import { loadPolicyModule } from '@rserpool/services/calcapp';
 import { checkOption, wrongOption } from './option-file.ts';

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { runJobs, type RunJobsOptions } from '@rserpool/run';
+import { runJobs, type RunJobsOptions } from '@rserpool/jobs';
 import { readBatch, type Runner, writeBatches } from '@rserpool/simulator';
 
 /** Hands batches of runs to the client of `rserpool run`, which repeats those of lost machines. */

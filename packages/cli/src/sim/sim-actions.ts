@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { scriptingPool } from '@rserpool/run';
+import { scriptingPool } from '@rserpool/jobs';
 import {
   Campaign,
   type Changes,

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isIP } from 'node:net';
-import { isLoopback } from '@rserpool/core';
+import { isLoopback } from '@rserpool/pool-engine';
 import { type Log, silent } from '@rserpool/pool';
 import { isOwnHost } from '@rserpool/pool/internal';
 import { ApiError, allowingHeaders, readOrigin, refusingHeaders } from 'rserpool/internal';

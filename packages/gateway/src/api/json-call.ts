@@ -1,7 +1,7 @@
 // A call for programs without a library: JSON in and out, and a token that the caller hands back.
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
-import { callFailures, keyMarkOf } from '@rserpool/call-engine';
+import { callFailures, keyMarkOf } from '@rserpool/rpc-engine';
 import {
   ApiError,
   callByName,

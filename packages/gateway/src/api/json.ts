@@ -1,4 +1,4 @@
-import { measureJson, textHeapBytes } from '@rserpool/call-engine';
+import { measureJson, textHeapBytes } from '@rserpool/rpc-engine';
 import { ApiError, exceededInputLimit } from 'rserpool/internal';
 import { messageOf } from '../gateway-error.ts';
 

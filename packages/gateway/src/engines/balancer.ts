@@ -1,5 +1,5 @@
-import { backOffMs, defaultRegistrarLimits, Picker } from '@rserpool/core';
-import type { Candidate, Host, PolicyRegistry, Timer } from '@rserpool/core';
+import { backOffMs, defaultRegistrarLimits, Picker } from '@rserpool/pool-engine';
+import type { Candidate, Host, PolicyRegistry, Timer } from '@rserpool/pool-engine';
 import { toWirePolicy } from '@rserpool/pool';
 import { leastConnected, stickyServer } from './server-rules.ts';
 import type { Server } from './server.ts';

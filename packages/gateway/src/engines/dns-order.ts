@@ -1,5 +1,5 @@
 // The order of the records in DNS answers. Most clients use only the first address, and HAProxy only the SRV records that fit.
-import { hashOf } from '@rserpool/core';
+import { hashOf } from '@rserpool/pool-engine';
 import type { Server } from './server.ts';
 
 /** A larger number would spread repeating resolvers a little sooner, and disturb the order of all others more. */

@@ -1,4 +1,4 @@
-import { isLoopback } from '@rserpool/core';
+import { isLoopback } from '@rserpool/pool-engine';
 import type { Balancer } from './balancer.ts';
 import { addressOf, type Server } from './server.ts';
 

@@ -1,5 +1,5 @@
 // Two ways to choose a server that the pool's policy cannot offer, since only the proxy knows its clients.
-import { hashOf } from '@rserpool/core';
+import { hashOf } from '@rserpool/pool-engine';
 import { priorityOf, type Server } from './server.ts';
 
 /** What a proxy has given to one server. */

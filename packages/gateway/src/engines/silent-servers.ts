@@ -1,4 +1,4 @@
-import type { Host, Timer } from '@rserpool/core';
+import type { Host, Timer } from '@rserpool/pool-engine';
 import type { Server } from './server.ts';
 
 /** The pause before a silent server is tested again. An unanswered test costs it nothing, and a backoff would delay its return. */

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
-import { PolicyRegistry, policyDefinitions } from '@rserpool/core';
-import type { PolicyDefinition, PoolMember } from '@rserpool/core';
+import { PolicyRegistry, policyDefinitions } from '@rserpool/pool-engine';
+import type { PolicyDefinition, PoolMember } from '@rserpool/pool-engine';
 import { ErrorCode, NodeHost, PoolUser, RSerPoolError, silent } from '@rserpool/pool';
 import type { Log, PoolUserEvent, PoolUserOptions } from '@rserpool/pool';
 import { guardedLog, milliseconds, policiesCheck } from '@rserpool/pool/internal';

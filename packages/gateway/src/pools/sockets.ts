@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import type { Timer } from '@rserpool/core';
+import type { Timer } from '@rserpool/pool-engine';
 import { addressOf, type HostAndPort, type Server } from '../engines/server.ts';
 
 /** A proxy adds no delay of its own, and finds out when a quiet peer's machine is gone. */

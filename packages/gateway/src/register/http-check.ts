@@ -1,6 +1,6 @@
 import { get as httpGet } from 'node:http';
 import { get as httpsGet } from 'node:https';
-import { redactCredentials } from '@rserpool/core';
+import { redactCredentials } from '@rserpool/pool-engine';
 import { parseServiceAddress } from '@rserpool/pool';
 import type { ServerAddress } from '@rserpool/pool/internal';
 import { addressOf } from '../engines/server.ts';

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import type { AccessRules } from '@rserpool/core';
+import type { AccessRules } from '@rserpool/pool-engine';
 import * as z from 'zod';
 import { newAuthority } from './certificates.ts';
 import type { ExposedStateKey } from './key-report.ts';

@@ -2,7 +2,7 @@
 // key, but the credentials in the folder tell both.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { AccessRules } from '@rserpool/core';
+import { AccessRules } from '@rserpool/pool-engine';
 import { credentialFiles } from '@rserpool/pool';
 import { certificatesIn } from '@rserpool/transport';
 import { type Authority, noteHolder, stateKeysOf, trustedText } from './authority.ts';

@@ -1,7 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { AccessRules } from '@rserpool/core';
+import type { AccessRules } from '@rserpool/pool-engine';
 import { ErrorCode, RSerPoolError, credentialFiles, readAccessFile, readTextFile } from '@rserpool/pool';
 import { OperationError } from '../operation-error.ts';
 import {

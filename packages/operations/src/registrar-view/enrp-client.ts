@@ -10,7 +10,7 @@ import {
   type Host,
   scopeConflict,
   type TransportPort,
-} from '@rserpool/core';
+} from '@rserpool/pool-engine';
 import { ErrorCode, type Network, RSerPoolError } from '@rserpool/pool';
 import type { EnrpMessage, MessageTransport } from '@rserpool/wire';
 import { OperationError } from '../operation-error.ts';

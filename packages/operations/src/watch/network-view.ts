@@ -7,7 +7,7 @@ import {
   policyText,
   printable,
 } from '@rserpool/wire';
-import type { ComponentView, PoolView } from '@rserpool/web/view';
+import type { ComponentView, PoolView } from '@rserpool/live-page/view';
 import type { StatusBoard } from '../component-status/status-board.ts';
 import { sessionsText } from '../component-status/status-reporter.ts';
 import { descriptionTexts, isFit, stateCounts, userAddressText } from '../registrar-view/registrar-view.ts';

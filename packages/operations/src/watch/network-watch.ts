@@ -1,8 +1,8 @@
 import { setTimeout } from 'node:timers/promises';
-import { shareAddress } from '@rserpool/core';
+import { shareAddress } from '@rserpool/pool-engine';
 import { ErrorCode, type Log, type Network } from '@rserpool/pool';
 import { type MessageTransport, poolHandleText, serverName } from '@rserpool/wire';
-import { EventLog } from '@rserpool/web/events';
+import { EventLog } from '@rserpool/live-page/events';
 import { OperationError } from '../operation-error.ts';
 import { connectEnrp, type EnrpClient } from '../registrar-view/enrp-client.ts';
 import { readPeers, readRegistrar, readSessionCounts, serverKey } from '../registrar-view/read-registrar.ts';

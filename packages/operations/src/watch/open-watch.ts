@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ErrorCode, Network, type NetworkOptions } from '@rserpool/pool';
-import type { PoolView } from '@rserpool/web/view';
+import type { PoolView } from '@rserpool/live-page/view';
 import { StatusBoard } from '../component-status/status-board.ts';
 import { receiveStatus } from '../component-status/status-receiver.ts';
 import type { UdpAddress } from '../component-status/status-reporter.ts';

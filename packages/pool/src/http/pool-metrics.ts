@@ -1,4 +1,4 @@
-import type { Pool } from '@rserpool/core';
+import type { Pool } from '@rserpool/pool-engine';
 import { performance } from '@rserpool/transport';
 import { idText, type PoolHandle, poolHandleText, serverStates } from '@rserpool/wire';
 import type { Registrar } from '../registrar/registrar.ts';

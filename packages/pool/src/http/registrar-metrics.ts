@@ -1,5 +1,5 @@
 import { CauseCode, causeName, idText } from '@rserpool/wire';
-import type { RegistrarEvent, RegistrarStatistics } from '@rserpool/core';
+import type { RegistrarEvent, RegistrarStatistics } from '@rserpool/pool-engine';
 import type { Registrar } from '../registrar/registrar.ts';
 import { addCertificateMetrics, addClientCertificateMetric } from './certificate-metrics.ts';
 import { MetricRegistry } from './metric-registry.ts';

@@ -1,5 +1,5 @@
-import { messageOverheadBytes } from '@rserpool/core';
-import type { Association, Message } from '@rserpool/core';
+import { messageOverheadBytes } from '@rserpool/pool-engine';
+import type { Association, Message } from '@rserpool/pool-engine';
 import { copyMessageData, Inbox } from '@rserpool/transport';
 import { textFromBytes } from '@rserpool/wire';
 import { wrongArgument } from '../options/check-options.ts';

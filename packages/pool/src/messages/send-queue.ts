@@ -1,4 +1,4 @@
-import type { Message, SendResult } from '@rserpool/core';
+import type { Message, SendResult } from '@rserpool/pool-engine';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 
 interface Waiting {

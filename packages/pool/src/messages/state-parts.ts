@@ -1,5 +1,5 @@
 // A state in parts, on both sides of a session (docs/rpc/sessions.md).
-import type { Message, ReadableParts, SessionEngine, StateParts } from '@rserpool/core';
+import type { Message, ReadableParts, SessionEngine, StateParts } from '@rserpool/pool-engine';
 import { applicationMessage } from './application-message.ts';
 import type { ApplicationMessage } from './application-message.ts';
 import { check, wrongArgument } from '../options/check-options.ts';

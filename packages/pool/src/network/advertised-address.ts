@@ -1,4 +1,4 @@
-import type { Endpoint } from '@rserpool/core';
+import type { Endpoint } from '@rserpool/pool-engine';
 import type { MessageTransport } from '@rserpool/wire';
 
 /**

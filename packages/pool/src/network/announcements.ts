@@ -1,4 +1,4 @@
-import { isLoopback, isWildcard } from '@rserpool/core';
+import { isLoopback, isWildcard } from '@rserpool/pool-engine';
 import type { EnrpMessage, IpAddress, MessageTransport, ServerAnnounce } from '@rserpool/wire';
 import { decodeAsap, decodeEnrp } from '@rserpool/wire';
 import { openAnnounceGroup } from '@rserpool/transport';

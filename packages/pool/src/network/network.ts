@@ -6,7 +6,7 @@ import {
   codecChannelDefaults,
   isLoopback,
   isWildcard,
-} from '@rserpool/core';
+} from '@rserpool/pool-engine';
 import type {
   ChannelAcceptor,
   ChannelConnector,
@@ -16,7 +16,7 @@ import type {
   NameLookup,
   Place,
   TransportPort,
-} from '@rserpool/core';
+} from '@rserpool/pool-engine';
 import { AsyncContext } from '@rserpool/transport';
 import type { TransportTiming } from '@rserpool/transport';
 import type { IpAddress, MessageTransport, Profile } from '@rserpool/wire';

@@ -1,5 +1,5 @@
-import { isLoopback } from '@rserpool/core';
-import type { AddressedHost } from '@rserpool/core';
+import { isLoopback } from '@rserpool/pool-engine';
+import type { AddressedHost } from '@rserpool/pool-engine';
 import { NodeHost as TransportHost, addressesFor } from '@rserpool/transport';
 import type { IpAddress } from '@rserpool/wire';
 

@@ -1,4 +1,4 @@
-import type { Channel, ChannelAcceptor, ChannelConnector, ChannelHandler } from '@rserpool/core';
+import type { Channel, ChannelAcceptor, ChannelConnector, ChannelHandler } from '@rserpool/pool-engine';
 import { queueMicrotask } from '@rserpool/transport';
 
 /**

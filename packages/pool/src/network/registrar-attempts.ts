@@ -1,5 +1,5 @@
-import type { Channel, ChannelConnector, ChannelHandler, NameLookup } from '@rserpool/core';
-import { denialIn, onlyLoopbackText, policyFailureIn, unknownPoolReason } from '@rserpool/core';
+import type { Channel, ChannelConnector, ChannelHandler, NameLookup } from '@rserpool/pool-engine';
+import { denialIn, onlyLoopbackText, policyFailureIn, unknownPoolReason } from '@rserpool/pool-engine';
 import { CauseCode, poolHandleText } from '@rserpool/wire';
 import type { AsapMessage, ErrorCause, MessageTransport, PoolHandle } from '@rserpool/wire';
 import type { Network } from './network.ts';

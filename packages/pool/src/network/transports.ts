@@ -1,5 +1,5 @@
-import { TransportError } from '@rserpool/core';
-import type { TransportPort, UnreadLimits } from '@rserpool/core';
+import { TransportError } from '@rserpool/pool-engine';
+import type { TransportPort, UnreadLimits } from '@rserpool/pool-engine';
 import {
   SctpKernelTransport,
   SctpRawTransport,

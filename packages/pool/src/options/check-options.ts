@@ -1,4 +1,4 @@
-import { isPlainObject, meantName } from '@rserpool/core';
+import { isPlainObject, meantName } from '@rserpool/pool-engine';
 import { parseAddress } from '../network/address.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { describeType, describeValue, looksSecret } from './describe-value.ts';

@@ -22,7 +22,7 @@ import type { Network, NetworkOptions } from '../network/network.ts';
 import type { TlsFiles } from '../security/tls-files.ts';
 import { pathChecks } from '../network/path-options.ts';
 import { transportNames } from '../network/transport-choice.ts';
-import type { Place, RegistrarHuntOptions } from '@rserpool/core';
+import type { Place, RegistrarHuntOptions } from '@rserpool/pool-engine';
 
 /** Options shared by pool elements and pool users: how to find a registrar. */
 export interface ClientOptions

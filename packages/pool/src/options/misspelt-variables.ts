@@ -1,4 +1,4 @@
-import { meantName } from '@rserpool/core';
+import { meantName } from '@rserpool/pool-engine';
 import { warnOnce } from './warnings.ts';
 import { variableName } from './variables.ts';
 

@@ -14,7 +14,7 @@ import type { Check } from './check-options.ts';
 import { isPolicyDefinition, policyExportsOf } from '../policies/policy-module.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 
-export { isSamePolicy } from '@rserpool/core';
+export { isSamePolicy } from '@rserpool/pool-engine';
 
 /** The fraction 1 on the wire (RFC 5356 section 3.1). */
 const whole = 0xffffffff;

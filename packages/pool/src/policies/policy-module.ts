@@ -1,5 +1,5 @@
-import { describeThrown } from '@rserpool/core';
-import type { PolicyDefinition } from '@rserpool/core';
+import { describeThrown } from '@rserpool/pool-engine';
+import type { PolicyDefinition } from '@rserpool/pool-engine';
 import { check, isRecord, listOf, wrongArgument } from '../options/check-options.ts';
 import type { Check } from '../options/check-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';

@@ -1,5 +1,5 @@
-import { callPolicy, describeThrown, policyFailureLog, wrongResult } from '@rserpool/core';
-import type { PolicyFailureHandler } from '@rserpool/core';
+import { callPolicy, describeThrown, policyFailureLog, wrongResult } from '@rserpool/pool-engine';
+import type { PolicyFailureHandler } from '@rserpool/pool-engine';
 import type { Policy } from '@rserpool/wire';
 import type { Log } from '../log.ts';
 import { NodeHost } from '../network/node-host.ts';

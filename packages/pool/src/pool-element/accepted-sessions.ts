@@ -1,5 +1,5 @@
-import { SharedPlaces } from '@rserpool/core';
-import type { Host } from '@rserpool/core';
+import { SharedPlaces } from '@rserpool/pool-engine';
+import type { Host } from '@rserpool/pool-engine';
 import { nextTurn } from '@rserpool/transport';
 import type { ServedSession } from './served-session.ts';
 import { limitClosing } from './session-drain.ts';

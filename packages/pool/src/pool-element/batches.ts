@@ -1,5 +1,5 @@
-import { messageOverheadBytes } from '@rserpool/core';
-import type { Host, Timer } from '@rserpool/core';
+import { messageOverheadBytes } from '@rserpool/pool-engine';
+import type { Host, Timer } from '@rserpool/pool-engine';
 import type { ApplicationMessage } from '../messages/application-message.ts';
 import { checkExactOptions, integer } from '../options/check-options.ts';
 import type { Checks } from '../options/check-options.ts';

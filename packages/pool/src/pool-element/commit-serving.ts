@@ -1,7 +1,7 @@
-import { servedSessionDefaults } from '@rserpool/core';
-import type { Association, CookieSeal, DownReason, Message, Timer } from '@rserpool/core';
-import { ServedCommitSession } from '@rserpool/core/internal';
-import type { CommitParts } from '@rserpool/core/internal';
+import { servedSessionDefaults } from '@rserpool/pool-engine';
+import type { Association, CookieSeal, DownReason, Message, Timer } from '@rserpool/pool-engine';
+import { ServedCommitSession } from '@rserpool/pool-engine/internal';
+import type { CommitParts } from '@rserpool/pool-engine/internal';
 import { AsyncContext } from '@rserpool/transport';
 import type { Inbox } from '@rserpool/transport';
 import { formatThrown } from '../format-thrown.ts';

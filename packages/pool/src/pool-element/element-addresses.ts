@@ -1,5 +1,5 @@
-import { isLoopback, isWildcard } from '@rserpool/core';
-import type { Place } from '@rserpool/core';
+import { isLoopback, isWildcard } from '@rserpool/pool-engine';
+import type { Place } from '@rserpool/pool-engine';
 import { addressesFor } from '@rserpool/transport';
 import type { IpAddress, MessageTransport, Transport } from '@rserpool/wire';
 import { addressText, lookUpHost, parseAddress } from '../network/address.ts';

@@ -1,5 +1,10 @@
-import { PoolElementEngine, asapCodec } from '@rserpool/core';
-import type { PoolElementEvent, PoolElementEngineOptions, PoolElementState, Timer } from '@rserpool/core';
+import { PoolElementEngine, asapCodec } from '@rserpool/pool-engine';
+import type {
+  PoolElementEvent,
+  PoolElementEngineOptions,
+  PoolElementState,
+  Timer,
+} from '@rserpool/pool-engine';
 import type { AnnounceGroup } from '@rserpool/transport';
 import type { AsapMessage, ElementDescription, MessageTransport, Policy, Transport } from '@rserpool/wire';
 import { advertiseAt } from '../network/advertised-address.ts';

@@ -1,5 +1,5 @@
-import { isLoopback } from '@rserpool/core';
-import type { Association, AssociationHandler, Endpoint, Place } from '@rserpool/core';
+import { isLoopback } from '@rserpool/pool-engine';
+import type { Association, AssociationHandler, Endpoint, Place } from '@rserpool/pool-engine';
 import { poolHandle } from '@rserpool/wire';
 import { wrongAddress } from '../network/address.ts';
 import { advertiseAt } from '../network/advertised-address.ts';

@@ -1,4 +1,4 @@
-import type { CookieSeal, Host } from '@rserpool/core';
+import type { CookieSeal, Host } from '@rserpool/pool-engine';
 import { stateKeys } from './state-key-text.ts';
 import { cookieSeal } from './pool-element-options.ts';
 import type { PoolElementOptions } from './pool-element-options.ts';

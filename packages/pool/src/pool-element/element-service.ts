@@ -1,4 +1,4 @@
-import type { PoolElementEvent } from '@rserpool/core';
+import type { PoolElementEvent } from '@rserpool/pool-engine';
 import { sleep } from '@rserpool/transport';
 import { reasonText, serverStatus } from '@rserpool/wire';
 import type { ElementDescription, Labels, ServerStatus, ServiceState } from '@rserpool/wire';

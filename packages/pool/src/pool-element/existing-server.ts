@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
-import { addressesOf, isLoopback, isWildcard } from '@rserpool/core';
-import type { Place } from '@rserpool/core';
+import { addressesOf, isLoopback, isWildcard } from '@rserpool/pool-engine';
+import type { Place } from '@rserpool/pool-engine';
 import type { IpAddress, Transport } from '@rserpool/wire';
 import { addressText, lookUpHost, parseServiceAddress } from '../network/address.ts';
 import type { ServiceAddress } from '../network/address.ts';

@@ -1,5 +1,5 @@
-import { redactCredentials } from '@rserpool/core';
-import type { Host } from '@rserpool/core';
+import { redactCredentials } from '@rserpool/pool-engine';
+import type { Host } from '@rserpool/pool-engine';
 import { sleep } from '@rserpool/transport';
 import { deferred } from '../waiting.ts';
 import { formatThrown } from '../format-thrown.ts';

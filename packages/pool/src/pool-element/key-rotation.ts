@@ -1,7 +1,7 @@
 // When the sealing key changes, sessions with commits get their cookies sealed again. Otherwise an idle one would still have the old key
 // when that is removed.
-import type { CookieSeal, ServedSessionOptions } from '@rserpool/core';
-import { resealedCookie } from '@rserpool/core/internal';
+import type { CookieSeal, ServedSessionOptions } from '@rserpool/pool-engine';
+import { resealedCookie } from '@rserpool/pool-engine/internal';
 import { clearInterval, onAbort, setInterval } from '@rserpool/transport';
 import { poolHandleText } from '@rserpool/wire';
 import { formatThrown } from '../format-thrown.ts';

@@ -1,5 +1,5 @@
 import { createCipheriv, createDecipheriv, createHmac, randomFillSync, timingSafeEqual } from 'node:crypto';
-import type { CookieCrypto } from '@rserpool/core';
+import type { CookieCrypto } from '@rserpool/pool-engine';
 
 const tagBytes = 16;
 /** A call to OpenSSL takes longer than its random bytes. */

@@ -1,5 +1,11 @@
-import { ServedSession as ServedSessionEngine } from '@rserpool/core';
-import type { Association, DownReason, Message, ServedSessionHandler, StateParts } from '@rserpool/core';
+import { ServedSession as ServedSessionEngine } from '@rserpool/pool-engine';
+import type {
+  Association,
+  DownReason,
+  Message,
+  ServedSessionHandler,
+  StateParts,
+} from '@rserpool/pool-engine';
 import { LateSends } from '@rserpool/transport';
 import type { Inbox } from '@rserpool/transport';
 import { formatThrown } from '../format-thrown.ts';

@@ -1,4 +1,4 @@
-import type { PoolElementEvent } from '@rserpool/core';
+import type { PoolElementEvent } from '@rserpool/pool-engine';
 import type { ServerStatus, ServiceState } from '@rserpool/wire';
 import type { ServedSession } from './served-session.ts';
 

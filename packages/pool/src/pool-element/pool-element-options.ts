@@ -1,5 +1,5 @@
-import { SealedCookies, plainCookies } from '@rserpool/core';
-import type { CookieSeal, PoolElementEngineOptions, SealedCookiesOptions } from '@rserpool/core';
+import { SealedCookies, plainCookies } from '@rserpool/pool-engine';
+import type { CookieSeal, PoolElementEngineOptions, SealedCookiesOptions } from '@rserpool/pool-engine';
 import type { Labels, Policy } from '@rserpool/wire';
 import { parseServiceAddress } from '../network/address.ts';
 import {

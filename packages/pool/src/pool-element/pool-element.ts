@@ -1,12 +1,12 @@
 import { EventEmitter } from 'node:events';
-import { CookieHistory, SharedPlaces } from '@rserpool/core';
+import { CookieHistory, SharedPlaces } from '@rserpool/pool-engine';
 import type {
   Association,
   AssociationHandler,
   Endpoint,
   PoolElementEvent,
   PoolElementState,
-} from '@rserpool/core';
+} from '@rserpool/pool-engine';
 import { AsyncContext, EventDispatcher, sleep } from '@rserpool/transport';
 import { poolHandle, reasonText, serverStatus } from '@rserpool/wire';
 import type { ElementDescription, Policy, ServerStatus } from '@rserpool/wire';

@@ -1,5 +1,5 @@
-import { policyFailureIn } from '@rserpool/core';
-import type { Place, PoolElementEvent, PoolElementState, Timer } from '@rserpool/core';
+import { policyFailureIn } from '@rserpool/pool-engine';
+import type { Place, PoolElementEvent, PoolElementState, Timer } from '@rserpool/pool-engine';
 import { poolHandle } from '@rserpool/wire';
 import type { ElementDescription, IpAddress, Policy, Transport } from '@rserpool/wire';
 import { pick } from '../options/check-options.ts';

@@ -7,8 +7,8 @@ import {
   policyFailureIn,
   shareAddress,
   sharesIpVersion,
-} from '@rserpool/core';
-import type { PoolElementState } from '@rserpool/core';
+} from '@rserpool/pool-engine';
+import type { PoolElementState } from '@rserpool/pool-engine';
 import { CauseCode, causeName, decodeTransports, poolHandle, printable, textFromBytes } from '@rserpool/wire';
 import type { ErrorCause, Transport } from '@rserpool/wire';
 import { addressText } from '../network/address.ts';

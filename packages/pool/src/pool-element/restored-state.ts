@@ -1,4 +1,4 @@
-import type { CookieOrigin, StateParts, StateRefusal } from '@rserpool/core';
+import type { CookieOrigin, StateParts, StateRefusal } from '@rserpool/pool-engine';
 import type { EventDispatcher } from '@rserpool/transport';
 import type { ServedSessionEvents } from './served-session-types.ts';
 

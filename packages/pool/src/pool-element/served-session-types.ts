@@ -1,4 +1,4 @@
-import type { CookieOrigin, DownReason, Message, StateRefusal } from '@rserpool/core';
+import type { CookieOrigin, DownReason, Message, StateRefusal } from '@rserpool/pool-engine';
 
 /** How a session has ended at its server. */
 export type ServedSessionEndReason =

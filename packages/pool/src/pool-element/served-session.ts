@@ -6,7 +6,7 @@ import type {
   ServedSession as ServedSessionEngine,
   ServedSessionHandler,
   StateParts,
-} from '@rserpool/core';
+} from '@rserpool/pool-engine';
 import { AsyncContext, EventDispatcher } from '@rserpool/transport';
 import { WireEncodeError } from '@rserpool/wire';
 import type { PoolElementParameter } from '@rserpool/wire';

@@ -7,7 +7,7 @@ import type {
   ServedSessionHandler,
   ServedSessionOptions,
   StateParts,
-} from '@rserpool/core';
+} from '@rserpool/pool-engine';
 import type { EventDispatcher, Inbox } from '@rserpool/transport';
 import type { ApplicationMessage } from '../messages/application-message.ts';
 import type { OrUndefined } from '../options/check-options.ts';

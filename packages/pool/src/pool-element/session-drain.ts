@@ -1,4 +1,4 @@
-import type { Host, Timer } from '@rserpool/core';
+import type { Host, Timer } from '@rserpool/pool-engine';
 import { nextTurn } from '@rserpool/transport';
 import type { ServedSession } from './served-session.ts';
 import { deferred, spread, waitAtMost } from '../waiting.ts';

@@ -1,4 +1,4 @@
-import type { LogLevel, ServedSessionOptions } from '@rserpool/core';
+import type { LogLevel, ServedSessionOptions } from '@rserpool/pool-engine';
 import { poolHandleText } from '@rserpool/wire';
 import type { ServedSessionEndReason } from './served-session-types.ts';
 

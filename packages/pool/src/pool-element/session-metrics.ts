@@ -1,4 +1,4 @@
-import type { Host, StateRefusal } from '@rserpool/core';
+import type { Host, StateRefusal } from '@rserpool/pool-engine';
 import type { MetricRegistry, Sample } from '../http/metric-registry.ts';
 import { ReasonCounts } from '../http/reason-counts.ts';
 

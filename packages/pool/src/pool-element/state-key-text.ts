@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import type { CookieSeal } from '@rserpool/core';
+import type { CookieSeal } from '@rserpool/pool-engine';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { cookieSeal } from './pool-element-options.ts';
 

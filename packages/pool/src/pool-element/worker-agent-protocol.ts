@@ -1,4 +1,4 @@
-import type { LogLevel, PoolElementEvent, PoolElementState } from '@rserpool/core';
+import type { LogLevel, PoolElementEvent, PoolElementState } from '@rserpool/pool-engine';
 import type { ElementDescription, Policy, Transport } from '@rserpool/wire';
 import type { AgentOptions } from './element-agent.ts';
 import type { NetworkOptions } from '../network/network.ts';

@@ -1,5 +1,5 @@
 import { Worker } from 'node:worker_threads';
-import type { PoolElementState } from '@rserpool/core';
+import type { PoolElementState } from '@rserpool/pool-engine';
 import { clearInterval, setInterval } from '@rserpool/transport';
 import type { ElementDescription, Policy, Transport } from '@rserpool/wire';
 import { deferred } from '../waiting.ts';

@@ -1,4 +1,4 @@
-import type { Host } from '@rserpool/core';
+import type { Host } from '@rserpool/pool-engine';
 import { nextTurn } from '@rserpool/transport';
 
 /** How long a loop may read before the event loop gets a turn. */

@@ -1,4 +1,4 @@
-import type { Host, Resolution, Timer } from '@rserpool/core';
+import type { Host, Resolution, Timer } from '@rserpool/pool-engine';
 import { onAbort } from '@rserpool/transport';
 import { deferred, waitFor } from '../waiting.ts';
 import type { Wait } from '../waiting.ts';

@@ -6,7 +6,7 @@ import type {
   Selection,
   SelectionFailure,
   Timer,
-} from '@rserpool/core';
+} from '@rserpool/pool-engine';
 import { performance } from '@rserpool/transport';
 import type { LabelSelector, MessageTransport, PoolHandle } from '@rserpool/wire';
 import { noLabelsText } from '../options/labels.ts';

@@ -1,4 +1,4 @@
-import type { FailoverStarted, SessionElement } from '@rserpool/core';
+import type { FailoverStarted, SessionElement } from '@rserpool/pool-engine';
 import { outgoingMessage } from '../messages/application-message.ts';
 
 export function copyElement(element: SessionElement): SessionElement {

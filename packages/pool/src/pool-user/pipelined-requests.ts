@@ -1,4 +1,4 @@
-import type { Host, Message } from '@rserpool/core';
+import type { Host, Message } from '@rserpool/pool-engine';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { waitFor } from '../waiting.ts';
 import type { Deferred, Wait } from '../waiting.ts';

@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events';
-import { asapCodec, policyDefinitions, PolicyRegistry, PoolUserEngine } from '@rserpool/core';
+import { asapCodec, policyDefinitions, PolicyRegistry, PoolUserEngine } from '@rserpool/pool-engine';
 import type {
   PolicyDefinition,
   PoolMember,
@@ -9,8 +9,8 @@ import type {
   Resolution,
   SelectedElement,
   Selection,
-} from '@rserpool/core';
-import type { CommitSessionOptions } from '@rserpool/core/internal';
+} from '@rserpool/pool-engine';
+import type { CommitSessionOptions } from '@rserpool/pool-engine/internal';
 import { AsyncContext, onAbort } from '@rserpool/transport';
 import type { AnnounceGroup } from '@rserpool/transport';
 import { poolHandle } from '@rserpool/wire';

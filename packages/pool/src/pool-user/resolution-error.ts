@@ -1,5 +1,5 @@
-import { denialIn, policyFailureIn, unknownPoolReason } from '@rserpool/core';
-import type { Resolution } from '@rserpool/core';
+import { denialIn, policyFailureIn, unknownPoolReason } from '@rserpool/pool-engine';
+import type { Resolution } from '@rserpool/pool-engine';
 import type { LabelSelector } from '@rserpool/wire';
 import { noLabelsText } from '../options/labels.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';

@@ -1,4 +1,4 @@
-import type { SessionClosed } from '@rserpool/core';
+import type { SessionClosed } from '@rserpool/pool-engine';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { obstacleError } from '../waiting.ts';
 import type { Obstacle } from '../waiting.ts';

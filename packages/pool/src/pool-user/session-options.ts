@@ -1,4 +1,4 @@
-import type { SessionEngineOptions, SessionPosition } from '@rserpool/core';
+import type { SessionEngineOptions, SessionPosition } from '@rserpool/pool-engine';
 import { withoutCommits } from '../options/commit-options.ts';
 import type { SendOptions } from '../messages/application-message.ts';
 import type { DeriveState } from '../messages/state-parts.ts';

@@ -1,8 +1,8 @@
 // The token of a session with commits. It is stored data: docs/reference/formats/session-tokens.md has the format.
 import { hash } from 'node:crypto';
-import { maxCookieBytes } from '@rserpool/core';
-import type { SessionPosition } from '@rserpool/core';
-import type { SavedSession } from '@rserpool/core/internal';
+import { maxCookieBytes } from '@rserpool/pool-engine';
+import type { SessionPosition } from '@rserpool/pool-engine';
+import type { SavedSession } from '@rserpool/pool-engine/internal';
 import { poolHandleBytes } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';

@@ -1,5 +1,5 @@
-import { isLoopback } from '@rserpool/core';
-import type { RegistrarEngine } from '@rserpool/core';
+import { isLoopback } from '@rserpool/pool-engine';
+import type { RegistrarEngine } from '@rserpool/pool-engine';
 import type { AnnounceGroup } from '@rserpool/transport';
 import { encodeAsap, encodeEnrp } from '@rserpool/wire';
 import type { MessageTransport, Presence, ServerAnnounce } from '@rserpool/wire';

@@ -1,5 +1,5 @@
-import { TransportError } from '@rserpool/core';
-import type { Endpoint, MessageCodec } from '@rserpool/core';
+import { TransportError } from '@rserpool/pool-engine';
+import type { Endpoint, MessageCodec } from '@rserpool/pool-engine';
 import type { MessageTransport } from '@rserpool/wire';
 import { WellKnownPort } from '../network/address.ts';
 import { advertiseAt } from '../network/advertised-address.ts';

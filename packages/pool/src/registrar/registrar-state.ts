@@ -1,4 +1,4 @@
-import type { Element, PeerView, Pool, RegistrarEngine, RegistrarStatistics } from '@rserpool/core';
+import type { Element, PeerView, Pool, RegistrarEngine, RegistrarStatistics } from '@rserpool/pool-engine';
 import { poolHandleText, serverStatus } from '@rserpool/wire';
 import type { ElementDescription, MessageTransport, Policy, ServerStatus, Transport } from '@rserpool/wire';
 import { fromWirePolicy } from '../options/policy.ts';

@@ -8,14 +8,14 @@ import {
   policyDefinitions,
   PolicyRegistry,
   RegistrarEngine,
-} from '@rserpool/core';
+} from '@rserpool/pool-engine';
 import type {
   Endpoint,
   Place,
   PolicyDefinition,
   RegistrarEvent,
   RegistrarEngineOptions,
-} from '@rserpool/core';
+} from '@rserpool/pool-engine';
 import { AsyncContext, setImmediate } from '@rserpool/transport';
 import type { AsapMessage, EnrpMessage } from '@rserpool/wire';
 import type { AnnounceOptions } from '../network/announcements.ts';

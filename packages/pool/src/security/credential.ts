@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { AccessRules } from '@rserpool/core';
+import { AccessRules } from '@rserpool/pool-engine';
 import type { TlsTransportOptions } from '@rserpool/transport';
 import { credentialFiles, credentialStateKey } from './credential-files.ts';
 import { readTextFile, wrongFile } from './text-file.ts';

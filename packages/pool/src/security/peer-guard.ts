@@ -1,4 +1,4 @@
-import type { Association, AssociationHandler, Role, TransportPort } from '@rserpool/core';
+import type { Association, AssociationHandler, Role, TransportPort } from '@rserpool/pool-engine';
 import type { PoolHandle } from '@rserpool/wire';
 import type { Security } from './security.ts';
 

@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events';
-import type { AccessRules } from '@rserpool/core';
+import type { AccessRules } from '@rserpool/pool-engine';
 import { clearInterval, clearTimeout, handshakeRefusals, setInterval, setTimeout } from '@rserpool/transport';
 import type { TlsTransportOptions } from '@rserpool/transport';
 import { ReasonCounts } from '../http/reason-counts.ts';

@@ -1,4 +1,4 @@
-import { sortedForm } from '@rserpool/call-engine';
+import { sortedForm } from '@rserpool/rpc-engine';
 import { CallError } from './call-error.ts';
 import type { Update } from './frames.ts';
 import type { PageSession } from './page-session.ts';

@@ -1,4 +1,4 @@
-import { decodeText } from '@rserpool/call-engine';
+import { decodeText } from '@rserpool/rpc-engine';
 import { answerOf } from './call-answer.ts';
 import { CallError } from './call-error.ts';
 import { CallGroup } from './call-group.ts';

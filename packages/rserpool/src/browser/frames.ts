@@ -1,5 +1,5 @@
 // The frames that a relay sends to the browser client. On the wire, each is a flat JSON object without its `type`.
-import type { LossCounts } from '@rserpool/call-engine';
+import type { LossCounts } from '@rserpool/rpc-engine';
 
 export type Frame = UpdateFrame | NewSessionFrame | PauseFrame | MissFrame | OverloadedFrame;
 

@@ -1,5 +1,5 @@
 // The options of the browser client's `connect`, sessions and calls, and their checks. No option is ignored.
-import { isPlainObject, meantName } from '@rserpool/core';
+import { isPlainObject, meantName } from '@rserpool/pool-engine';
 import { droppedOptions } from '../calls/dropped-options.ts';
 import { isBuiltIn } from './built-in-storage.ts';
 import { CallError } from './call-error.ts';

@@ -1,5 +1,5 @@
-import { decodeText, textOfValue, withLosses } from '@rserpool/call-engine';
-import type { LossCounts } from '@rserpool/call-engine';
+import { decodeText, textOfValue, withLosses } from '@rserpool/rpc-engine';
+import type { LossCounts } from '@rserpool/rpc-engine';
 import { answerOf } from './call-answer.ts';
 import type { CallOutput } from './call-answer.ts';
 import { CallError } from './call-error.ts';

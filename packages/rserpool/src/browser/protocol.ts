@@ -1,6 +1,6 @@
 // What a page and a relay, which is a gateway or a `handler`, tell each other (docs/reference/formats/calls.md). The page holds all that a call needs,
 // so any relay can continue it. Values are texts of core's codec.
-import type { LossCounts } from '@rserpool/call-engine';
+import type { LossCounts } from '@rserpool/rpc-engine';
 
 export const requestType = 'application/vnd.rserpool.call+json';
 /** One frame (frames.ts) in each event. Most proxies do not buffer this type. */

@@ -1,6 +1,6 @@
 import { inspect, types } from 'node:util';
-import { callFailures, withLosses } from '@rserpool/call-engine';
-import type { CallFailure } from '@rserpool/call-engine';
+import { callFailures, withLosses } from '@rserpool/rpc-engine';
+import type { CallFailure } from '@rserpool/rpc-engine';
 import { warnOnce } from '@rserpool/pool/internal';
 
 /** Who has made an error. All copies of the package in a process share the symbol, and know each other's errors by it. */

@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events';
-import type { CallAttempt, CallMeta } from '@rserpool/call-engine';
-import type { FailoverReason } from '@rserpool/core';
+import type { CallAttempt, CallMeta } from '@rserpool/rpc-engine';
+import type { FailoverReason } from '@rserpool/pool-engine';
 import { callback, listOf, looksSecret, wrongArgument } from '@rserpool/pool/internal';
 import type { Check } from '@rserpool/pool/internal';
 import type { Call } from './call-types.ts';

@@ -1,4 +1,4 @@
-import type { EncodedValue } from '@rserpool/call-engine';
+import type { EncodedValue } from '@rserpool/rpc-engine';
 
 /**
  * What a call needs of the step that it has as `parent`. The step may come from another copy of this package, also one of 0.8.0, so these

@@ -1,5 +1,5 @@
-import { withLosses } from '@rserpool/call-engine';
-import { redactCredentials } from '@rserpool/core';
+import { withLosses } from '@rserpool/rpc-engine';
+import { redactCredentials } from '@rserpool/pool-engine';
 import type { Log } from '@rserpool/pool';
 import { CallError, isChosenFailure, messageOf, originOf, setServersLost } from '../calls/call-error.ts';
 

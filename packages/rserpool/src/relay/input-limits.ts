@@ -1,5 +1,5 @@
-import { maxValueBytes } from '@rserpool/call-engine';
-import type { JsonMeasure } from '@rserpool/call-engine';
+import { maxValueBytes } from '@rserpool/rpc-engine';
+import type { JsonMeasure } from '@rserpool/rpc-engine';
 
 /** An escape sequence takes at most six characters for one byte. */
 const maxStringLength = 6 * maxValueBytes;

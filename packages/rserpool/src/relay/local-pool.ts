@@ -1,7 +1,7 @@
-import { CallClient, CallServer } from '@rserpool/call-engine';
-import type { CallServerOptions } from '@rserpool/call-engine';
-import { ServedSession, checkMessage, plainCookies } from '@rserpool/core';
-import type { Association, AssociationHandler, ElementSelector, Host, Message } from '@rserpool/core';
+import { CallClient, CallServer } from '@rserpool/rpc-engine';
+import type { CallServerOptions } from '@rserpool/rpc-engine';
+import { ServedSession, checkMessage, plainCookies } from '@rserpool/pool-engine';
+import type { Association, AssociationHandler, ElementSelector, Host, Message } from '@rserpool/pool-engine';
 import { AsyncContext } from '@rserpool/transport';
 import { poolHandle } from '@rserpool/wire';
 import type { MessageTransport } from '@rserpool/wire';

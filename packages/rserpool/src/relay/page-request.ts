@@ -5,8 +5,8 @@ import {
   maxValueDepth,
   measureJson,
   textHeapBytes,
-} from '@rserpool/call-engine';
-import { TransportError } from '@rserpool/core';
+} from '@rserpool/rpc-engine';
+import { TransportError } from '@rserpool/pool-engine';
 import type { Lookup, PageRequest } from '../browser/protocol.ts';
 import { maxTokenLength, readSegments } from '../calls/client/session-token.ts';
 import { ApiError } from './api-error.ts';

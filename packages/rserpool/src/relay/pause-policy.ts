@@ -1,4 +1,4 @@
-import type { PageRouting } from '@rserpool/call-engine';
+import type { PageRouting } from '@rserpool/rpc-engine';
 import type { PauseTerms } from './frame-writer.ts';
 import type { ReadRequest } from './page-request.ts';
 

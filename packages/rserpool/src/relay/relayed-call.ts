@@ -12,7 +12,7 @@ import {
   splitResume,
   textOfValue,
   tokenNameOf,
-} from '@rserpool/call-engine';
+} from '@rserpool/rpc-engine';
 import type {
   CallFailure,
   CallObserver,
@@ -22,8 +22,8 @@ import type {
   LossCounts,
   PendingCall,
   SavedSession,
-} from '@rserpool/call-engine';
-import { TransportError, maxCookieBytes } from '@rserpool/core';
+} from '@rserpool/rpc-engine';
+import { TransportError, maxCookieBytes } from '@rserpool/pool-engine';
 import { deferred } from '@rserpool/pool/internal';
 import { AsyncContext } from '@rserpool/transport';
 import { sameWhole } from '../browser/protocol.ts';

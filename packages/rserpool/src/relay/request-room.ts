@@ -1,5 +1,5 @@
-import { callFailures } from '@rserpool/call-engine';
-import type { Host } from '@rserpool/core';
+import { callFailures } from '@rserpool/rpc-engine';
+import type { Host } from '@rserpool/pool-engine';
 import { CallError, messageOf } from '../calls/call-error.ts';
 import { heapBudgets } from '../calls/server/heap-budgets.ts';
 import type { HeapBudgets } from '../calls/server/heap-budgets.ts';

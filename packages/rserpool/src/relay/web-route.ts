@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream';
 import type { Writable } from 'node:stream';
-import { TransportError } from '@rserpool/core';
+import { TransportError } from '@rserpool/pool-engine';
 import { isOwnHost } from '@rserpool/pool/internal';
 import { requestType } from '../browser/protocol.ts';
 import { makeKeyAdvice } from '../calls/server/state-keys.ts';

@@ -1,7 +1,7 @@
 // `rserpool/rpc`: calls, sessions and steps.
 export { Registrar, silent } from '@rserpool/pool';
 export type { Log } from '@rserpool/pool';
-export type { CallAttempt } from '@rserpool/call-engine';
+export type { CallAttempt } from '@rserpool/rpc-engine';
 
 export * from '../calls/call-types.ts'; // so that applications can add to Call
 export type { CallOptions } from '../calls/client/call-options.ts';

@@ -5,7 +5,7 @@ import { inspect } from 'node:util';
 import { deserialize, serialize } from 'node:v8';
 import fc from 'fast-check';
 import { expect } from 'vitest';
-import { anyValue } from '../../../call-engine/test/any-value.ts';
+import { anyValue } from '../../../rpc-engine/test/any-value.ts';
 import { CallError } from '../../src/rpc/index.ts';
 import type { ClientHook, Pool, ServerHook } from '../../src/rpc/index.ts';
 import type { TestControls } from '../../src/rpc/testing.ts';

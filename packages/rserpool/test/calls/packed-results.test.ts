@@ -1,5 +1,5 @@
-// Lists as results, which travel packed. packages/call-engine/test/packed compares the two forms.
-import { ResultPacker } from '@rserpool/call-engine';
+// Lists as results, which travel packed. packages/rpc-engine/test/packed compares the two forms.
+import { ResultPacker } from '@rserpool/rpc-engine';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { servedPool } from '../calls-world.ts';
 

@@ -1,4 +1,4 @@
-import type { Host } from '@rserpool/core';
+import type { Host } from '@rserpool/pool-engine';
 import { Forecast } from '../selection/forecast.ts';
 import { LearnedLoad, fullLooksLimit } from './learned-load.ts';
 import { Sa2c, defaultThresholds } from './sa2c.ts';

@@ -1,4 +1,4 @@
-import type { Host } from '@rserpool/core';
+import type { Host } from '@rserpool/pool-engine';
 import { addressText } from '../sessions/address.ts';
 import type { Address } from '../sessions/address.ts';
 import type { SipMessage } from '../sessions/sip/sip-message.ts';

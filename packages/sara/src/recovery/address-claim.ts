@@ -1,4 +1,4 @@
-import type { Host } from '@rserpool/core';
+import type { Host } from '@rserpool/pool-engine';
 import type { AddressState } from '../sessions/protocol.ts';
 
 /** Shorter than the interval of a new owner's announcements, so that neither always follows the other at once. */

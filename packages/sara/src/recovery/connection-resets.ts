@@ -1,6 +1,6 @@
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
-import type { Host } from '@rserpool/core';
+import type { Host } from '@rserpool/pool-engine';
 import { RawTcpSender } from '@rserpool/transport';
 import { lacksAddress } from '../forwarding/relay/open-socket.ts';
 import { ProblemLog, messageOf } from '../problem-log.ts';

@@ -1,4 +1,4 @@
-import type { Association, AssociationHandler, Host, TransportPort } from '@rserpool/core';
+import type { Association, AssociationHandler, Host, TransportPort } from '@rserpool/pool-engine';
 import type { MessageTransport } from '@rserpool/wire';
 import { heartbeats, partnerMessages, textOf } from './partner-messages.ts';
 import type { Heartbeat, PartnerMessage } from './partner-messages.ts';

@@ -1,4 +1,4 @@
-import type { Host } from '@rserpool/core';
+import type { Host } from '@rserpool/pool-engine';
 import type { SipServer } from '../sessions/call.ts';
 import { retransmissionMs } from '../sessions/call-table.ts';
 import type { CallTable } from '../sessions/call-table.ts';

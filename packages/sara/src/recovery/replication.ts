@@ -1,4 +1,4 @@
-import type { Host } from '@rserpool/core';
+import type { Host } from '@rserpool/pool-engine';
 import { callKey, isLiveCall } from '../sessions/call.ts';
 import type { Call } from '../sessions/call.ts';
 import type { CallTable } from '../sessions/call-table.ts';

@@ -1,4 +1,4 @@
-import { hashOf } from '@rserpool/core';
+import { hashOf } from '@rserpool/pool-engine';
 import { addressText } from '../sessions/address.ts';
 import type { SipServer } from '../sessions/call.ts';
 

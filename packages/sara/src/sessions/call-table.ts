@@ -1,4 +1,4 @@
-import type { Host } from '@rserpool/core';
+import type { Host } from '@rserpool/pool-engine';
 import { isSameAddress } from './address.ts';
 import type { Address } from './address.ts';
 import { callKey, isGivenUp, isLiveCall, isOver, otherSide } from './call.ts';

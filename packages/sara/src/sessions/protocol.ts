@@ -1,4 +1,4 @@
-import type { Host } from '@rserpool/core';
+import type { Host } from '@rserpool/pool-engine';
 import { AdmissionControl } from '../admission/admission-control.ts';
 import type { AdmissionOptions } from '../admission/admission-control.ts';
 import { Refusals } from '../admission/refusals.ts';

@@ -1,4 +1,4 @@
-import { hashOf } from '@rserpool/core';
+import { hashOf } from '@rserpool/pool-engine';
 
 const shardCount = 64;
 

@@ -1,5 +1,5 @@
-import { IndexedHeap } from '@rserpool/core';
-import type { Host, Timer } from '@rserpool/core';
+import { IndexedHeap } from '@rserpool/pool-engine';
+import type { Host, Timer } from '@rserpool/pool-engine';
 
 /** Sessions that one task deals with in one turn of the event loop. All audio waits meanwhile. */
 export const sliceSize = 50;

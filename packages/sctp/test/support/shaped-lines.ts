@@ -2,7 +2,7 @@
 import { createHmac } from 'node:crypto';
 import { MemoryHub, SctpEndpoint } from '@rserpool/sctp';
 import type { AssociationHandler, MultipathMode, SctpAssociation, SctpHost, Transit } from '@rserpool/sctp';
-import { VirtualClock } from '@rserpool/world';
+import { VirtualClock } from '@rserpool/virtual-network';
 
 export interface Line {
   readonly mbitPerSecond: number;

@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { describeThrown } from '@rserpool/core';
+import { describeThrown } from '@rserpool/pool-engine';
 import type { Failure } from './task.ts';
 
 /** Where bundles have the simulator, and below which its sources are. */

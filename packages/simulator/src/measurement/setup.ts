@@ -1,6 +1,6 @@
 // The PlanetLab experiment of Dreibholz and Rathgeb, KiVS 2007.
 import type { Arrival } from '@rserpool/services/calcapp';
-import { RandomStream } from '@rserpool/world';
+import { RandomStream } from '@rserpool/virtual-network';
 
 /** A chain: packets between Europe and Asia pass America. A region is known by its index. */
 export const regions = ['Europe', 'America', 'Asia'] as const;

@@ -1,5 +1,5 @@
 // Says what a replay rests on, and where the recording speaks against it.
-import { poolElementDefaults } from '@rserpool/core';
+import { poolElementDefaults } from '@rserpool/pool-engine';
 import { pointsOf } from '../experiment.ts';
 import type { Experiment } from '../experiment.ts';
 import { isPolicyFile, scenarioDefaults, scenarioOf } from '../scenario.ts';

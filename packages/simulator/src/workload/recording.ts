@@ -1,4 +1,4 @@
-import { RandomStream } from '@rserpool/world';
+import { RandomStream } from '@rserpool/virtual-network';
 import { ServiceCounts } from './services.ts';
 
 export const logsPage = 'docs/tools/log-replay.md#logs';

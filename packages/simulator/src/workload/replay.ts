@@ -1,6 +1,6 @@
 import { Balancer } from '@rserpool/gateway/balancer';
 import type { Server } from '@rserpool/gateway/balancer';
-import { VirtualClock } from '@rserpool/world';
+import { VirtualClock } from '@rserpool/virtual-network';
 import { drawCapacities } from '../capacities.ts';
 import { policiesOf } from '../element-policy.ts';
 import { SilentHost } from '../network.ts';

@@ -1,5 +1,5 @@
-import { defaultTimers } from '@rserpool/core';
-import type { Host } from '@rserpool/core';
+import { defaultTimers } from '@rserpool/pool-engine';
+import type { Host } from '@rserpool/pool-engine';
 import type { Balancer, Server } from '@rserpool/gateway/balancer';
 import { fromWirePolicy } from '@rserpool/pool';
 import { elementPolicy } from '../element-policy.ts';

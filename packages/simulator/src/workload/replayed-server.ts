@@ -1,5 +1,5 @@
-import { IndexedHeap } from '@rserpool/core';
-import type { Host, Timer } from '@rserpool/core';
+import { IndexedHeap } from '@rserpool/pool-engine';
+import type { Host, Timer } from '@rserpool/pool-engine';
 import { paceOf } from './concurrency.ts';
 import type { Limits } from './concurrency.ts';
 

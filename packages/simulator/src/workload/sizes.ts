@@ -1,5 +1,5 @@
 // A measured duration says as much about its server as about its request. This takes the server out of it.
-import { RandomStream } from '@rserpool/world';
+import { RandomStream } from '@rserpool/virtual-network';
 import { estimate, meanOf } from '../repetitions.ts';
 import type { Concurrency } from '../scenario.ts';
 import { limitsOf, paceOf } from './concurrency.ts';

@@ -1,6 +1,6 @@
-import type { CallClient, CallLimits, CallOutcome, CallSession } from '@rserpool/call-engine';
+import type { CallClient, CallLimits, CallOutcome, CallSession } from '@rserpool/rpc-engine';
 import type { Policy } from '@rserpool/wire';
-import { PoolWorld } from '@rserpool/world';
+import { PoolWorld } from '@rserpool/virtual-network';
 import { Draw } from '../mixed-world/draw.ts';
 import { AilingServer } from './ailing-server.ts';
 import type { Condition } from './ailing-server.ts';

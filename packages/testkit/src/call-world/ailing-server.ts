@@ -1,7 +1,7 @@
-import { CallScheduler, CallServer } from '@rserpool/call-engine';
-import type { CallFailure, CallLimits, CallService, RunningCall, ServedCall } from '@rserpool/call-engine';
-import { ServedSession, plainCookies } from '@rserpool/core';
-import type { ElementService, ServiceContext } from '@rserpool/world';
+import { CallScheduler, CallServer } from '@rserpool/rpc-engine';
+import type { CallFailure, CallLimits, CallService, RunningCall, ServedCall } from '@rserpool/rpc-engine';
+import { ServedSession, plainCookies } from '@rserpool/pool-engine';
+import type { ElementService, ServiceContext } from '@rserpool/virtual-network';
 
 /** What a server does with its calls. A world changes that at any time. */
 export interface Condition {

@@ -1,5 +1,5 @@
 // Servers that are alive and bad, and what their callers are promised. Each ailment has a pool of its own, drawn from a seed.
-import type { CallFailure } from '@rserpool/call-engine';
+import type { CallFailure } from '@rserpool/rpc-engine';
 import { AilingPool } from './ailing-pool.ts';
 import type { Outcome } from './ailing-pool.ts';
 

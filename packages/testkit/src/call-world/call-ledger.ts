@@ -1,5 +1,5 @@
-import type { ServedCall } from '@rserpool/call-engine';
-import type { PoolWorld } from '@rserpool/world';
+import type { ServedCall } from '@rserpool/rpc-engine';
+import type { PoolWorld } from '@rserpool/virtual-network';
 
 /** What servers have really done with the calls of a world. Each call has a token of its own, since many have the same input. */
 export class CallLedger {

@@ -1,7 +1,7 @@
-import { callFailures, encodeValue } from '@rserpool/call-engine';
-import type { CallClient, CallOutcome, CallSession } from '@rserpool/call-engine';
-import type { FailoverReason } from '@rserpool/core';
-import type { UserProcess } from '@rserpool/world';
+import { callFailures, encodeValue } from '@rserpool/rpc-engine';
+import type { CallClient, CallOutcome, CallSession } from '@rserpool/rpc-engine';
+import type { FailoverReason } from '@rserpool/pool-engine';
+import type { UserProcess } from '@rserpool/virtual-network';
 import type { CallLedger } from './call-ledger.ts';
 import { brokenServer, itemsOfStream, pageBytes } from './counting-calls.ts';
 import type { CallCounts, CallMethod, CounterView } from './counting-calls.ts';

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
-import { CallScheduler, CallServer } from '@rserpool/call-engine';
-import type { CallService, RunningCall, ServedCall } from '@rserpool/call-engine';
-import { ServedSession, plainCookies } from '@rserpool/core';
-import type { ElementService, ServiceContext } from '@rserpool/world';
+import { CallScheduler, CallServer } from '@rserpool/rpc-engine';
+import type { CallService, RunningCall, ServedCall } from '@rserpool/rpc-engine';
+import { ServedSession, plainCookies } from '@rserpool/pool-engine';
+import type { ElementService, ServiceContext } from '@rserpool/virtual-network';
 import type { CallLedger } from './call-ledger.ts';
 
 /** What happened to the calls of a world. */

@@ -1,7 +1,7 @@
-import { CallClient } from '@rserpool/call-engine';
-import type { CallClientOptions } from '@rserpool/call-engine';
+import { CallClient } from '@rserpool/rpc-engine';
+import type { CallClientOptions } from '@rserpool/rpc-engine';
 import { poolHandle } from '@rserpool/wire';
-import type { UserProcess } from '@rserpool/world';
+import type { UserProcess } from '@rserpool/virtual-network';
 
 /** A client, in a user's process, of a pool that serves calls. */
 export function newCallClient(

@@ -1,5 +1,5 @@
-import { PoolWorld } from '@rserpool/world';
-import type { WorldObserver } from '@rserpool/world';
+import { PoolWorld } from '@rserpool/virtual-network';
+import type { WorldObserver } from '@rserpool/virtual-network';
 import { Draw } from '../mixed-world/draw.ts';
 import { sealOf } from '../mixed-world/mixed-world.ts';
 import { ailments } from './ailments.ts';

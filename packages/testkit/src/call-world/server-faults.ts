@@ -1,5 +1,5 @@
 // The hosts and faults that the call worlds and the commit worlds share.
-import type { PoolWorld } from '@rserpool/world';
+import type { PoolWorld } from '@rserpool/virtual-network';
 import type { Draw } from '../mixed-world/draw.ts';
 
 export const registrars = ['r1', 'r2'];

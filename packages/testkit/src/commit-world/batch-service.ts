@@ -1,8 +1,8 @@
-import type { Association, AssociationHandler } from '@rserpool/core';
-import { ServedCommitSession } from '@rserpool/core/internal';
+import type { Association, AssociationHandler } from '@rserpool/pool-engine';
+import { ServedCommitSession } from '@rserpool/pool-engine/internal';
 import type { ApplicationMessage } from '@rserpool/pool';
 import { Batches, applicationMessage, incomingMessages } from '@rserpool/pool/internal';
-import type { ElementService, ServiceContext } from '@rserpool/world';
+import type { ElementService, ServiceContext } from '@rserpool/virtual-network';
 import type { Draw } from '../mixed-world/draw.ts';
 import { decode, emptyChain, encode, extended } from './chain.ts';
 import type { Chain, Link } from './chain.ts';

@@ -1,7 +1,7 @@
-import type { SessionClosed } from '@rserpool/core';
-import { CommitSessionEngine } from '@rserpool/core/internal';
+import type { SessionClosed } from '@rserpool/pool-engine';
+import { CommitSessionEngine } from '@rserpool/pool-engine/internal';
 import { poolHandle } from '@rserpool/wire';
-import type { UserProcess } from '@rserpool/world';
+import type { UserProcess } from '@rserpool/virtual-network';
 import type { Draw } from '../mixed-world/draw.ts';
 import { ChainLedger } from './chain-ledger.ts';
 import type { Entry, LogLimits } from './chain-ledger.ts';

@@ -1,4 +1,4 @@
-import type { Message } from '@rserpool/core';
+import type { Message } from '@rserpool/pool-engine';
 import { decode, emptyChain, extended } from './chain.ts';
 import type { Chain, Link, Reply } from './chain.ts';
 

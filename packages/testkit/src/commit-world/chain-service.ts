@@ -1,6 +1,6 @@
-import type { Association } from '@rserpool/core';
-import { ServedCommitSession } from '@rserpool/core/internal';
-import type { ElementService, ServiceContext } from '@rserpool/world';
+import type { Association } from '@rserpool/pool-engine';
+import { ServedCommitSession } from '@rserpool/pool-engine/internal';
+import type { ElementService, ServiceContext } from '@rserpool/virtual-network';
 import { decode, emptyChain, encode, extended, noteProtocolId } from './chain.ts';
 import type { Chain, CommitCounts, Link } from './chain.ts';
 

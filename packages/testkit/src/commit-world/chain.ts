@@ -1,5 +1,5 @@
 // The protocol of the commit worlds: JSON, padded with spaces.
-import type { Message } from '@rserpool/core';
+import type { Message } from '@rserpool/pool-engine';
 
 /** A client's message. */
 export interface Link {

@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
-import type { VirtualClock } from '@rserpool/world';
+import type { VirtualClock } from '@rserpool/virtual-network';
 
 /** Runs a virtual clock for code that uses promises. After an event that has settled one, its continuations run before the next event. */
 export class PromiseClock {

@@ -1,4 +1,4 @@
-import { PoolWorld } from '@rserpool/world';
+import { PoolWorld } from '@rserpool/virtual-network';
 import type { CallWorldOptions } from '../call-world/run-call-world.ts';
 import { ServerFaults, elements, registrars, startRegistrars, users } from '../call-world/server-faults.ts';
 import { Draw } from '../mixed-world/draw.ts';

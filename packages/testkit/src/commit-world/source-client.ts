@@ -1,8 +1,8 @@
-import type { SessionClosed } from '@rserpool/core';
-import { CommitSessionEngine } from '@rserpool/core/internal';
-import type { SavedSession } from '@rserpool/core/internal';
+import type { SessionClosed } from '@rserpool/pool-engine';
+import { CommitSessionEngine } from '@rserpool/pool-engine/internal';
+import type { SavedSession } from '@rserpool/pool-engine/internal';
 import { poolHandle } from '@rserpool/wire';
-import type { UserProcess } from '@rserpool/world';
+import type { UserProcess } from '@rserpool/virtual-network';
 import type { Draw } from '../mixed-world/draw.ts';
 import { emptyChain, encode } from './chain.ts';
 import type { Link } from './chain.ts';

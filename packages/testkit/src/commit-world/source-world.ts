@@ -1,5 +1,5 @@
-import type { SavedSession } from '@rserpool/core/internal';
-import type { PoolWorld, UserProcess } from '@rserpool/world';
+import type { SavedSession } from '@rserpool/pool-engine/internal';
+import type { PoolWorld, UserProcess } from '@rserpool/virtual-network';
 import { ServerFaults, elements, registrars, startRegistrars, users } from '../call-world/server-faults.ts';
 import { Draw } from '../mixed-world/draw.ts';
 import { BatchService } from './batch-service.ts';

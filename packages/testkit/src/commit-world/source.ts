@@ -1,4 +1,4 @@
-import type { SavedSession } from '@rserpool/core/internal';
+import type { SavedSession } from '@rserpool/pool-engine/internal';
 import type { Draw } from '../mixed-world/draw.ts';
 import { emptyChain, extended } from './chain.ts';
 import type { Chain, Link } from './chain.ts';

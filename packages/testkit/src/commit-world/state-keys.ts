@@ -1,5 +1,5 @@
-import { SealedCookies } from '@rserpool/core';
-import type { CookieOrigin, CookieSeal } from '@rserpool/core';
+import { SealedCookies } from '@rserpool/pool-engine';
+import type { CookieOrigin, CookieSeal } from '@rserpool/pool-engine';
 import { nodeCookieCrypto } from '@rserpool/pool';
 import { poolHandle } from '@rserpool/wire';
 import { decode } from './chain.ts';

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Element } from '@rserpool/core';
+import type { Element } from '@rserpool/pool-engine';
 import { poolHandle } from '@rserpool/wire';
-import type { PoolWorld, RegistrarProcess } from '@rserpool/world';
+import type { PoolWorld, RegistrarProcess } from '@rserpool/virtual-network';
 
 /**
  * Why the living registrars do not agree, by what is cheap to see: they serve, know each other and nobody else, and have the same

@@ -1,6 +1,6 @@
-import type { RegistrarTimers } from '@rserpool/core';
-import { PoolWorld } from '@rserpool/world';
-import type { RandomStream, RegistrarProcess } from '@rserpool/world';
+import type { RegistrarTimers } from '@rserpool/pool-engine';
+import { PoolWorld } from '@rserpool/virtual-network';
+import type { RandomStream, RegistrarProcess } from '@rserpool/virtual-network';
 import { findDifferingElement, findDisagreement } from './agreement.ts';
 
 export interface ConvergenceWorldOptions {

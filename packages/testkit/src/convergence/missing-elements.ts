@@ -1,6 +1,6 @@
 import { poolHandle } from '@rserpool/wire';
-import { ElementProcess, RegistrarProcess } from '@rserpool/world';
-import type { PoolWorld, ProcessEvent, WorldObserver, WorldProcess } from '@rserpool/world';
+import { ElementProcess, RegistrarProcess } from '@rserpool/virtual-network';
+import type { PoolWorld, ProcessEvent, WorldObserver, WorldProcess } from '@rserpool/virtual-network';
 
 const lookIntervalMs = 50;
 

@@ -1,4 +1,4 @@
-import type { PoolWorld } from '@rserpool/world';
+import type { PoolWorld } from '@rserpool/virtual-network';
 import type { ConvergenceWorld } from './convergence-world.ts';
 
 /** What happens to a settled world; when it returns the time runs in which all registrars must agree again. */

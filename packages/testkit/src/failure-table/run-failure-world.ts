@@ -1,5 +1,5 @@
-import { PoolWorld } from '@rserpool/world';
-import type { UserProcess } from '@rserpool/world';
+import { PoolWorld } from '@rserpool/virtual-network';
+import type { UserProcess } from '@rserpool/virtual-network';
 import { judge, slowMs, windowMs } from './judge.ts';
 import { allServers, failureTable, healthy, hostNames, hostOf, serversOn } from './table.ts';
 import type { HostName, Phase, Site } from './table.ts';

@@ -1,9 +1,9 @@
 // The clients that are engines, with the library's default timeouts.
-import { CallClient, CallScheduler, CallServer } from '@rserpool/call-engine';
-import type { CallService } from '@rserpool/call-engine';
-import { ServedSession, SessionEngine, plainCookies } from '@rserpool/core';
-import type { SessionEngineOptions, SessionHandler } from '@rserpool/core';
-import { CommitSessionEngine } from '@rserpool/core/internal';
+import { CallClient, CallScheduler, CallServer } from '@rserpool/rpc-engine';
+import type { CallService } from '@rserpool/rpc-engine';
+import { ServedSession, SessionEngine, plainCookies } from '@rserpool/pool-engine';
+import type { SessionEngineOptions, SessionHandler } from '@rserpool/pool-engine';
+import { CommitSessionEngine } from '@rserpool/pool-engine/internal';
 import { poolHandle } from '@rserpool/wire';
 import type {
   ElementProcessOptions,
@@ -11,7 +11,7 @@ import type {
   ServiceContext,
   UserProcess,
   UserProcessOptions,
-} from '@rserpool/world';
+} from '@rserpool/virtual-network';
 import { chainService } from '../commit-world/chain-service.ts';
 import { noCommitCounts } from '../commit-world/chain.ts';
 

@@ -1,4 +1,4 @@
-import { addressesOf } from '@rserpool/core';
+import { addressesOf } from '@rserpool/pool-engine';
 import { poolHandle } from '@rserpool/wire';
 import { Invariant } from './invariant.ts';
 import { elementKey, servingElements, viewOf, workingRegistrars } from './views.ts';

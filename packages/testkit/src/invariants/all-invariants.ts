@@ -7,7 +7,7 @@ import type {
   ProcessEvent,
   WorldObserver,
   WorldProcess,
-} from '@rserpool/world';
+} from '@rserpool/virtual-network';
 import {
   GoneElementsGone,
   HomeKnown,

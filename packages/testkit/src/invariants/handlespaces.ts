@@ -1,7 +1,13 @@
-import { defaultRegistrarLimits } from '@rserpool/core';
-import type { RegistrarLimits } from '@rserpool/core';
+import { defaultRegistrarLimits } from '@rserpool/pool-engine';
+import type { RegistrarLimits } from '@rserpool/pool-engine';
 import type { AsapMessage, MessageTransport, Policy } from '@rserpool/wire';
-import type { PoolProcess, ProcessEvent, RegistrarProcess, UserProcess, WorldProcess } from '@rserpool/world';
+import type {
+  PoolProcess,
+  ProcessEvent,
+  RegistrarProcess,
+  UserProcess,
+  WorldProcess,
+} from '@rserpool/virtual-network';
 import { Invariant } from './invariant.ts';
 import { ListingLooks, elementKey } from './views.ts';
 

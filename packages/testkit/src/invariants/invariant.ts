@@ -7,7 +7,7 @@ import type {
   UserProcess,
   WorldObserver,
   WorldProcess,
-} from '@rserpool/world';
+} from '@rserpool/virtual-network';
 
 /**
  * A promise that is checked while a world runs: what an observer hears, and four further moments. It throws a WorldViolation

@@ -1,4 +1,4 @@
-import { poolUserDefaults, sessionDefaults } from '@rserpool/core';
+import { poolUserDefaults, sessionDefaults } from '@rserpool/pool-engine';
 import type { AsapMessage, MessageTransport } from '@rserpool/wire';
 import type {
   ElementProcess,
@@ -8,7 +8,7 @@ import type {
   RegistrarProcess,
   UserProcess,
   WorldProcess,
-} from '@rserpool/world';
+} from '@rserpool/virtual-network';
 import { Invariant } from './invariant.ts';
 import type { WorldRules } from './invariant.ts';
 import { ReachableServers } from './reachable-servers.ts';

@@ -1,4 +1,4 @@
-import { defaultRegistrarLimits } from '@rserpool/core';
+import { defaultRegistrarLimits } from '@rserpool/pool-engine';
 import type {
   ElementProcess,
   PoolWorld,
@@ -7,7 +7,7 @@ import type {
   UserProcess,
   WorldObserver,
   WorldProcess,
-} from '@rserpool/world';
+} from '@rserpool/virtual-network';
 import { changesOf, elementKey, workingRegistrars } from './views.ts';
 
 interface Listings {

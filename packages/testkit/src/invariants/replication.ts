@@ -1,6 +1,6 @@
-import type { Element } from '@rserpool/core';
+import type { Element } from '@rserpool/pool-engine';
 import type { EnrpMessage, HandleTableResponse, HandleUpdate, MessageTransport } from '@rserpool/wire';
-import type { PoolWorld, ProcessEvent, RegistrarProcess, WorldProcess } from '@rserpool/world';
+import type { PoolWorld, ProcessEvent, RegistrarProcess, WorldProcess } from '@rserpool/virtual-network';
 import { Invariant } from './invariant.ts';
 import type { WorldRules } from './invariant.ts';
 import { elementKey } from './views.ts';

@@ -1,4 +1,4 @@
-import type { PoolProcess, PoolWorld } from '@rserpool/world';
+import type { PoolProcess, PoolWorld } from '@rserpool/virtual-network';
 import { Invariant } from './invariant.ts';
 
 /**

@@ -1,8 +1,8 @@
-import { defaultRegistrarLimits } from '@rserpool/core';
+import { defaultRegistrarLimits } from '@rserpool/pool-engine';
 import { maxWholePoolElements } from '@rserpool/wire';
-import type { RegistrarEvent } from '@rserpool/core';
+import type { RegistrarEvent } from '@rserpool/pool-engine';
 import type { AsapMessage, EnrpMessage, HandleResolutionResponse, MessageTransport } from '@rserpool/wire';
-import type { ProcessChange, ProcessEvent, WorldProcess } from '@rserpool/world';
+import type { ProcessChange, ProcessEvent, WorldProcess } from '@rserpool/virtual-network';
 import { Invariant } from './invariant.ts';
 import { elementKey } from './views.ts';
 

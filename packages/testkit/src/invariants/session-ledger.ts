@@ -1,4 +1,10 @@
-import type { NumberedRequests, PoolWorld, ProcessEvent, UserProcess, WorldProcess } from '@rserpool/world';
+import type {
+  NumberedRequests,
+  PoolWorld,
+  ProcessEvent,
+  UserProcess,
+  WorldProcess,
+} from '@rserpool/virtual-network';
 
 /** What is known of one session of a user, over all its elements. */
 export interface LedgerEntry {

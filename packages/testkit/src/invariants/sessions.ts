@@ -1,4 +1,4 @@
-import type { PoolWorld, ProcessEvent, WorldProcess } from '@rserpool/world';
+import type { PoolWorld, ProcessEvent, WorldProcess } from '@rserpool/virtual-network';
 import { Invariant } from './invariant.ts';
 import type { WorldRules } from './invariant.ts';
 import type { SessionLedger } from './session-ledger.ts';

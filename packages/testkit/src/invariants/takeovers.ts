@@ -1,6 +1,6 @@
-import { defaultTimers } from '@rserpool/core';
+import { defaultTimers } from '@rserpool/pool-engine';
 import type { AsapMessage, EnrpMessage, MessageTransport } from '@rserpool/wire';
-import type { PoolWorld, ProcessEvent, RegistrarProcess, WorldProcess } from '@rserpool/world';
+import type { PoolWorld, ProcessEvent, RegistrarProcess, WorldProcess } from '@rserpool/virtual-network';
 import { Invariant } from './invariant.ts';
 import type { WorldRules } from './invariant.ts';
 import { elementKey, servingElements } from './views.ts';

@@ -1,5 +1,5 @@
-import type { Handlespace } from '@rserpool/core';
-import type { ElementProcess, PoolWorld, RegistrarProcess } from '@rserpool/world';
+import type { Handlespace } from '@rserpool/pool-engine';
+import type { ElementProcess, PoolWorld, RegistrarProcess } from '@rserpool/virtual-network';
 
 /** How a person reads an element: pool and identifier. */
 export function elementKey(pool: string, elementId: number): string {

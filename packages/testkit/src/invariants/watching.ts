@@ -1,7 +1,7 @@
-import { defaultRegistrarLimits, defaultTimers } from '@rserpool/core';
-import type { Element } from '@rserpool/core';
+import { defaultRegistrarLimits, defaultTimers } from '@rserpool/pool-engine';
+import type { Element } from '@rserpool/pool-engine';
 import type { AsapMessage, EnrpMessage, MessageTransport } from '@rserpool/wire';
-import type { PoolWorld, RegistrarProcess, WorldProcess } from '@rserpool/world';
+import type { PoolWorld, RegistrarProcess, WorldProcess } from '@rserpool/virtual-network';
 import { Invariant } from './invariant.ts';
 import type { WorldRules } from './invariant.ts';
 import { elementKey, workingRegistrars } from './views.ts';

@@ -1,4 +1,4 @@
-import type { RandomStream } from '@rserpool/world';
+import type { RandomStream } from '@rserpool/virtual-network';
 
 /** Draws what a generator of worlds needs from one stream. */
 export class Draw {

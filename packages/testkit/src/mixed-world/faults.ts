@@ -1,4 +1,4 @@
-import type { LinkQuality } from '@rserpool/world';
+import type { LinkQuality } from '@rserpool/virtual-network';
 import type { MixedWorld } from './mixed-world.ts';
 
 /** Random faults in a world, until it is healed: see test/simulation.md. */

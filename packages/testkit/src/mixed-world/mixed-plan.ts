@@ -3,7 +3,7 @@ import type {
   PoolUserEngineOptions,
   RegistrarLimits,
   SessionEngineOptions,
-} from '@rserpool/core';
+} from '@rserpool/pool-engine';
 import type { Policy } from '@rserpool/wire';
 import type {
   CountingServiceOptions,
@@ -11,7 +11,7 @@ import type {
   LinkQuality,
   MessageShape,
   VirtualNetworkOptions,
-} from '@rserpool/world';
+} from '@rserpool/virtual-network';
 import { Draw } from './draw.ts';
 
 /** How clocks differ. */

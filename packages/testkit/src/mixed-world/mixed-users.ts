@@ -1,5 +1,5 @@
-import type { Timer } from '@rserpool/core';
-import type { NumberedRequests, UserProcess } from '@rserpool/world';
+import type { Timer } from '@rserpool/pool-engine';
+import type { NumberedRequests, UserProcess } from '@rserpool/virtual-network';
 import { drawClock } from './mixed-plan.ts';
 import type { MixedWorld } from './mixed-world.ts';
 

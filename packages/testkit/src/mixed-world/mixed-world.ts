@@ -1,7 +1,7 @@
-import { SealedCookies } from '@rserpool/core';
-import type { CookieCrypto, CookieSeal } from '@rserpool/core';
-import { PoolWorld, RandomStream } from '@rserpool/world';
-import type { ElementProcess, RegistrarProcess, UserProcessOptions } from '@rserpool/world';
+import { SealedCookies } from '@rserpool/pool-engine';
+import type { CookieCrypto, CookieSeal } from '@rserpool/pool-engine';
+import { PoolWorld, RandomStream } from '@rserpool/virtual-network';
+import type { ElementProcess, RegistrarProcess, UserProcessOptions } from '@rserpool/virtual-network';
 import { Draw } from './draw.ts';
 import { drawClock, drawPlan } from './mixed-plan.ts';
 import type { MixedPlan, PoolPlan } from './mixed-plan.ts';

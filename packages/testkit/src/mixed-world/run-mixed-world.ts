@@ -1,4 +1,4 @@
-import type { PoolWorld, WorldObserver } from '@rserpool/world';
+import type { PoolWorld, WorldObserver } from '@rserpool/virtual-network';
 import { AllInvariants } from '../invariants/all-invariants.ts';
 import { Faults } from './faults.ts';
 import { MixedWorld, startingMs } from './mixed-world.ts';

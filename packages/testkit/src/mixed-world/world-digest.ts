@@ -1,5 +1,11 @@
 import type { AsapMessage, EnrpMessage, MessageTransport } from '@rserpool/wire';
-import type { PoolWorld, ProcessChange, ProcessEvent, WorldObserver, WorldProcess } from '@rserpool/world';
+import type {
+  PoolWorld,
+  ProcessChange,
+  ProcessEvent,
+  WorldObserver,
+  WorldProcess,
+} from '@rserpool/virtual-network';
 
 /** Two hashes over everything that is seen of a world: two runs with one digest were alike. */
 export class WorldDigest implements WorldObserver {

@@ -1,4 +1,4 @@
-import type { ProcessEvent, WorldObserver, WorldProcess } from '@rserpool/world';
+import type { ProcessEvent, WorldObserver, WorldProcess } from '@rserpool/virtual-network';
 
 /** Counts what happened in a world. */
 export class WorldStatistics implements WorldObserver {

@@ -1,5 +1,5 @@
 import type { AsapMessage, EnrpMessage, MessageTransport } from '@rserpool/wire';
-import type { PoolWorld, ProcessEvent, WorldObserver, WorldProcess } from '@rserpool/world';
+import type { PoolWorld, ProcessEvent, WorldObserver, WorldProcess } from '@rserpool/virtual-network';
 
 /** Prints what happens in a world, a line for each message and event: to find out why an invariant was broken. */
 export function worldTrace(world: PoolWorld, print: (line: string) => void): WorldObserver {

@@ -1,6 +1,6 @@
 // Clients with the library's default timeouts, which keep using a pool and report what has failed.
-import { encodeValue } from '@rserpool/call-engine';
-import type { CallClient } from '@rserpool/call-engine';
+import { encodeValue } from '@rserpool/rpc-engine';
+import type { CallClient } from '@rserpool/rpc-engine';
 import { poolHandle } from '@rserpool/wire';
 import type {
   ElementService,
@@ -9,7 +9,7 @@ import type {
   ServiceContext,
   UserProcess,
   UserProcessOptions,
-} from '@rserpool/world';
+} from '@rserpool/virtual-network';
 import { CallLedger } from '../call-world/call-ledger.ts';
 import { CountingCalls, noCallCounts } from '../call-world/counting-calls.ts';
 import { newCallClient } from '../call-world/new-call-client.ts';

@@ -1,6 +1,6 @@
 import type { Policy } from '@rserpool/wire';
-import { RandomStream } from '@rserpool/world';
-import type { Fidelity } from '@rserpool/world';
+import { RandomStream } from '@rserpool/virtual-network';
+import type { Fidelity } from '@rserpool/virtual-network';
 import { Draw } from '../mixed-world/draw.ts';
 
 /** In a cut, this name stands for the hosts of all clients. */

@@ -1,5 +1,10 @@
-import { PoolWorld } from '@rserpool/world';
-import type { ElementProcessOptions, RegistrarProcess, UserProcess, WorldObserver } from '@rserpool/world';
+import { PoolWorld } from '@rserpool/virtual-network';
+import type {
+  ElementProcessOptions,
+  RegistrarProcess,
+  UserProcess,
+  WorldObserver,
+} from '@rserpool/virtual-network';
 import { ReachableServers } from '../invariants/reachable-servers.ts';
 import { servingElements } from '../invariants/views.ts';
 import { clientKinds, pool, statelessCalls } from './partition-clients.ts';

@@ -1,4 +1,4 @@
-import { WorldViolation } from '@rserpool/world';
+import { WorldViolation } from '@rserpool/virtual-network';
 import { runWorkload } from './run-workload.ts';
 import type { WorkloadResult } from './run-workload.ts';
 import { drawWorkload } from './workload.ts';

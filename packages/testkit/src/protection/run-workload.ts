@@ -1,8 +1,8 @@
-import { CallScheduler, CallServer } from '@rserpool/call-engine';
-import type { CallClient, CallOutcome } from '@rserpool/call-engine';
-import { ServedSession, plainCookies } from '@rserpool/core';
+import { CallScheduler, CallServer } from '@rserpool/rpc-engine';
+import type { CallClient, CallOutcome } from '@rserpool/rpc-engine';
+import { ServedSession, plainCookies } from '@rserpool/pool-engine';
 import type { Policy } from '@rserpool/wire';
-import { PoolWorld } from '@rserpool/world';
+import { PoolWorld } from '@rserpool/virtual-network';
 import { WorkloadService } from './workload-service.ts';
 import type { Period, PlannedCall, Scenario, Workload } from './workload.ts';
 import { newCallClient } from '../call-world/new-call-client.ts';

@@ -1,5 +1,5 @@
-import type { CallService, RunningCall, ServedCall } from '@rserpool/call-engine';
-import type { Timer } from '@rserpool/core';
+import type { CallService, RunningCall, ServedCall } from '@rserpool/rpc-engine';
+import type { Timer } from '@rserpool/pool-engine';
 import { isDuring } from './workload.ts';
 import type { Fault, Period, Workload } from './workload.ts';
 

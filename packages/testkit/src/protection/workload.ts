@@ -1,4 +1,4 @@
-import { VirtualClock } from '@rserpool/world';
+import { VirtualClock } from '@rserpool/virtual-network';
 import { Draw } from '../mixed-world/draw.ts';
 
 export const workloadMs = 180_000;

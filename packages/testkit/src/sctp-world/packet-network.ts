@@ -1,6 +1,6 @@
 import type { PathAddress } from '@rserpool/sctp';
-import { CallbackEvent, theWorld } from '@rserpool/world';
-import type { VirtualClock } from '@rserpool/world';
+import { CallbackEvent, theWorld } from '@rserpool/virtual-network';
+import type { VirtualClock } from '@rserpool/virtual-network';
 import { PacketPath } from './packet-path.ts';
 import type { LossCause, PacketQuality } from './packet-path.ts';
 import { SeenPacket } from './wire/seen-packet.ts';

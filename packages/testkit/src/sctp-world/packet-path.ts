@@ -1,5 +1,5 @@
-import { VirtualLink } from '@rserpool/world';
-import type { LinkQuality, RandomStream } from '@rserpool/world';
+import { VirtualLink } from '@rserpool/virtual-network';
+import type { LinkQuality, RandomStream } from '@rserpool/virtual-network';
 
 /** What a path does to the packets that cross it, in either direction. */
 export interface PacketQuality extends LinkQuality {

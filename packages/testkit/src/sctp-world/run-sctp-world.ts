@@ -1,6 +1,6 @@
 import { partialReliability, streamReset } from '@rserpool/sctp';
 import type { SctpExtension } from '@rserpool/sctp';
-import { RandomStream } from '@rserpool/world';
+import { RandomStream } from '@rserpool/virtual-network';
 import { Draw } from '../mixed-world/draw.ts';
 import { Attacker } from './attacker.ts';
 import { ChangingPath } from './changing-path.ts';

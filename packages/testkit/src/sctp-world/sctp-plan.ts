@@ -1,5 +1,5 @@
 import type { EndpointLimits, MultipathMode, ProtocolParameters } from '@rserpool/sctp';
-import type { DelayDistribution } from '@rserpool/world';
+import type { DelayDistribution } from '@rserpool/virtual-network';
 import { Draw } from '../mixed-world/draw.ts';
 import type { PacketQuality } from './packet-path.ts';
 

@@ -8,7 +8,7 @@ import type {
   Routes,
   SctpAssociation,
 } from '@rserpool/sctp';
-import type { EventOwner } from '@rserpool/world';
+import type { EventOwner } from '@rserpool/virtual-network';
 import { AssociationEnd } from './association-end.ts';
 import { registeredUdpPort } from './sctp-machine.ts';
 import type { SctpMachine } from './sctp-machine.ts';

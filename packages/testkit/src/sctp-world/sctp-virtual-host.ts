@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto';
 import type { LogLevel, SctpHost } from '@rserpool/sctp';
-import { VirtualHost } from '@rserpool/world';
-import type { EventOwner, VirtualClock } from '@rserpool/world';
+import { VirtualHost } from '@rserpool/virtual-network';
+import type { EventOwner, VirtualClock } from '@rserpool/virtual-network';
 
 /** Numbers that are close to 2^32, no two alike in a world: TSNs wrap soon then, and tags differ all the same. */
 export class NumbersCloseToWrap {

@@ -1,6 +1,6 @@
 import type { LogLevel } from '@rserpool/sctp';
-import { VirtualClock, WorldViolation } from '@rserpool/world';
-import type { EventOwner } from '@rserpool/world';
+import { VirtualClock, WorldViolation } from '@rserpool/virtual-network';
+import type { EventOwner } from '@rserpool/virtual-network';
 import type { AssociationEnd, EndEvent } from './association-end.ts';
 import { MessageBook } from './message-book.ts';
 import { PacketNetwork } from './packet-network.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { TransportError } from '@rserpool/core';
+import { TransportError } from '@rserpool/pool-engine';
 import { numbered, numberOf, range } from './compliance-bench.ts';
 import type { ComplianceTests } from './transport-compliance.ts';
 

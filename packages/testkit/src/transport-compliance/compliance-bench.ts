@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Endpoint, Message } from '@rserpool/core';
+import type { Endpoint, Message } from '@rserpool/pool-engine';
 import type { MessageTransport } from '@rserpool/wire';
 import type { ComplianceWorld } from './compliance-world.ts';
 import { ObservedAssociation } from './observed-association.ts';

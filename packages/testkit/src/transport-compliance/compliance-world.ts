@@ -1,4 +1,4 @@
-import type { TransportPort } from '@rserpool/core';
+import type { TransportPort } from '@rserpool/pool-engine';
 import type { MessageTransport } from '@rserpool/wire';
 
 /** Two hosts and what a transport promises between them. Every test gets a new one. */

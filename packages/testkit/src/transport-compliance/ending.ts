@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Message } from '@rserpool/core';
+import type { Message } from '@rserpool/pool-engine';
 import { numbered, numberOf, range } from './compliance-bench.ts';
 import type { ObservedAssociation } from './observed-association.ts';
 import type { ComplianceTests } from './transport-compliance.ts';

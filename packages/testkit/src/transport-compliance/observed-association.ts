@@ -1,4 +1,10 @@
-import type { Association, AssociationHandler, DownReason, Message, ProgressDirection } from '@rserpool/core';
+import type {
+  Association,
+  AssociationHandler,
+  DownReason,
+  Message,
+  ProgressDirection,
+} from '@rserpool/pool-engine';
 
 type HandlerCall = keyof AssociationHandler;
 

@@ -1,8 +1,8 @@
 // `maxDeliveryAttempts` and `maxStreams` in virtual time. Servers restart a second after they die.
-import { CallScheduler, CallServer } from '@rserpool/call-engine';
-import type { CallOrder, CallOutcome, CallService, ServedCall } from '@rserpool/call-engine';
-import { ServedSession, plainCookies } from '@rserpool/core';
-import { PoolWorld } from '@rserpool/world';
+import { CallScheduler, CallServer } from '@rserpool/rpc-engine';
+import type { CallOrder, CallOutcome, CallService, ServedCall } from '@rserpool/rpc-engine';
+import { ServedSession, plainCookies } from '@rserpool/pool-engine';
+import { PoolWorld } from '@rserpool/virtual-network';
 import { describe, expect, test } from 'vitest';
 import { newCallClient } from '../../src/call-world/new-call-client.ts';
 

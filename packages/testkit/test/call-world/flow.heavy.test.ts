@@ -1,7 +1,7 @@
-import { CallScheduler, CallServer } from '@rserpool/call-engine';
-import type { CallOrder, CallOutcome, CallService, PendingCall } from '@rserpool/call-engine';
-import { ServedSession, plainCookies } from '@rserpool/core';
-import { PoolWorld } from '@rserpool/world';
+import { CallScheduler, CallServer } from '@rserpool/rpc-engine';
+import type { CallOrder, CallOutcome, CallService, PendingCall } from '@rserpool/rpc-engine';
+import { ServedSession, plainCookies } from '@rserpool/pool-engine';
+import { PoolWorld } from '@rserpool/virtual-network';
 import { describe, expect, it } from 'vitest';
 import { newCallClient } from '../../src/call-world/new-call-client.ts';
 

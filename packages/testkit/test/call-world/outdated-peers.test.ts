@@ -1,11 +1,11 @@
 // Peers that speak only an earlier version of the format of calls. They are played by hand, with the messages that they send.
-import { CallScheduler, CallServer, callMessage, readReply } from '@rserpool/call-engine';
-import type { CallOutcome, CallReply, CallRequest, CallService } from '@rserpool/call-engine';
-import { ServedSession, plainCookies } from '@rserpool/core';
-import type { ServedSessionHandler } from '@rserpool/core/internal';
+import { CallScheduler, CallServer, callMessage, readReply } from '@rserpool/rpc-engine';
+import type { CallOutcome, CallReply, CallRequest, CallService } from '@rserpool/rpc-engine';
+import { ServedSession, plainCookies } from '@rserpool/pool-engine';
+import type { ServedSessionHandler } from '@rserpool/pool-engine/internal';
 import { poolHandle } from '@rserpool/wire';
-import { PoolWorld } from '@rserpool/world';
-import type { ServiceContext } from '@rserpool/world';
+import { PoolWorld } from '@rserpool/virtual-network';
+import type { ServiceContext } from '@rserpool/virtual-network';
 import { describe, expect, it } from 'vitest';
 import { newCallClient } from '../../src/index.ts';
 

@@ -1,8 +1,8 @@
-import { CallClient, CallScheduler, CallServer } from '@rserpool/call-engine';
-import type { CallService } from '@rserpool/call-engine';
-import { ServedSession, plainCookies } from '@rserpool/core';
+import { CallClient, CallScheduler, CallServer } from '@rserpool/rpc-engine';
+import type { CallService } from '@rserpool/rpc-engine';
+import { ServedSession, plainCookies } from '@rserpool/pool-engine';
 import { poolHandle as handleOf } from '@rserpool/wire';
-import { PoolWorld } from '@rserpool/world';
+import { PoolWorld } from '@rserpool/virtual-network';
 import { expect, it } from 'vitest';
 
 const registrars = ['r'];

@@ -1,4 +1,4 @@
-import type { CallOutcome } from '@rserpool/call-engine';
+import type { CallOutcome } from '@rserpool/rpc-engine';
 import { expect, test } from 'vitest';
 import { AilingPool } from '../../src/call-world/ailing-pool.ts';
 

@@ -1,5 +1,5 @@
 import { poolHandle } from '@rserpool/wire';
-import { PoolWorld } from '@rserpool/world';
+import { PoolWorld } from '@rserpool/virtual-network';
 import { describe, expect, it } from 'vitest';
 import { GoneElementsGone } from '../../src/invariants/agreement.ts';
 import { TablesWithinLimits } from '../../src/invariants/handlespaces.ts';

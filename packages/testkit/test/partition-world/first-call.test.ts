@@ -1,6 +1,6 @@
-import { encodeValue } from '@rserpool/call-engine';
-import { PoolWorld } from '@rserpool/world';
-import type { PoolWorldOptions } from '@rserpool/world';
+import { encodeValue } from '@rserpool/rpc-engine';
+import { PoolWorld } from '@rserpool/virtual-network';
+import type { PoolWorldOptions } from '@rserpool/virtual-network';
 import { expect, test } from 'vitest';
 import { statelessCalls } from '../../src/partition-world/partition-clients.ts';
 import { newCallClient } from '../../src/call-world/new-call-client.ts';

@@ -1,6 +1,6 @@
 import { arch, endianness, platform, constants } from 'node:os';
 import { getSystemErrorName } from 'node:util';
-import { TransportError } from '@rserpool/core';
+import { TransportError } from '@rserpool/pool-engine';
 import { importKoffi } from './koffi.ts';
 import type { CFunction, Koffi, PollEvents } from './koffi.ts';
 import { Readiness } from './readiness.ts';

@@ -1,5 +1,5 @@
-import { checkMessage } from '@rserpool/core';
-import type { Association, AssociationHandler, DownReason, Message } from '@rserpool/core';
+import { checkMessage } from '@rserpool/pool-engine';
+import type { Association, AssociationHandler, DownReason, Message } from '@rserpool/pool-engine';
 import type { MessageTransport } from '@rserpool/wire';
 import type { TransportLimits, TransportTiming } from '../limits.ts';
 import type { PollEvents } from '../linux/koffi.ts';

@@ -1,4 +1,4 @@
-import type { Association, AssociationHandler } from '@rserpool/core';
+import type { Association, AssociationHandler } from '@rserpool/pool-engine';
 import type { MessageTransport } from '@rserpool/wire';
 import type { Readiness } from '../linux/readiness.ts';
 import type { SocketAddress } from '../linux/socket-address.ts';

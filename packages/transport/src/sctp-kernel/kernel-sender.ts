@@ -1,5 +1,5 @@
-import { messageOverheadBytes } from '@rserpool/core';
-import type { Message } from '@rserpool/core';
+import { messageOverheadBytes } from '@rserpool/pool-engine';
+import type { Message } from '@rserpool/pool-engine';
 import type { TransportLimits } from '../limits.ts';
 import { Errno, systemErrorName } from '../linux/c-library.ts';
 import { nextTick, setImmediate, setTimeout } from '../real-time.ts';

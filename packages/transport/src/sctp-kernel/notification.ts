@@ -11,7 +11,7 @@ import {
   sendFailedLayout,
   shutdownLayout,
 } from './sctp-structures.ts';
-import type { Message } from '@rserpool/core';
+import type { Message } from '@rserpool/pool-engine';
 
 /** A notification of the kernel about an association (RFC 6458 section 6.1). */
 export type Notification =

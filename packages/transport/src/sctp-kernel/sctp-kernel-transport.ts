@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
-import { TransportError } from '@rserpool/core';
-import type { Association, AssociationHandler, Endpoint, TransportPort } from '@rserpool/core';
+import { TransportError } from '@rserpool/pool-engine';
+import type { Association, AssociationHandler, Endpoint, TransportPort } from '@rserpool/pool-engine';
 import type { ProtocolParameters } from '@rserpool/sctp';
 import type { IpAddress, MessageTransport } from '@rserpool/wire';
 import { transportLimits, transportTiming } from '../limits.ts';

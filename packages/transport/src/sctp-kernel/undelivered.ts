@@ -1,4 +1,4 @@
-import type { Message } from '@rserpool/core';
+import type { Message } from '@rserpool/pool-engine';
 
 /** Reassembles undelivered messages, which the kernel hands back in fragments. */
 export class Undelivered {

@@ -1,4 +1,4 @@
-import { TransportError } from '@rserpool/core';
+import { TransportError } from '@rserpool/pool-engine';
 import type { RawSocket } from '@rserpool/sctp';
 import { logSendError } from '../host-failures.ts';
 import { CLibrary, systemError, systemErrorName } from '../linux/c-library.ts';

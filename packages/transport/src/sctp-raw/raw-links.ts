@@ -1,4 +1,4 @@
-import { isWildcard } from '@rserpool/core';
+import { isWildcard } from '@rserpool/pool-engine';
 import { RawLink, localAddressesOf } from '@rserpool/sctp';
 import type { RawSocket } from '@rserpool/sctp';
 import type { IpAddress } from '@rserpool/wire';

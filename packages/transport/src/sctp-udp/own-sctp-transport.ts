@@ -1,5 +1,11 @@
-import { TransportError, isLoopback } from '@rserpool/core';
-import type { Association, AssociationHandler, Endpoint, SharedPlaces, TransportPort } from '@rserpool/core';
+import { TransportError, isLoopback } from '@rserpool/pool-engine';
+import type {
+  Association,
+  AssociationHandler,
+  Endpoint,
+  SharedPlaces,
+  TransportPort,
+} from '@rserpool/pool-engine';
 import { SctpEndpoint, SctpError, canonicalAddress, mobility } from '@rserpool/sctp/engine';
 import type { Hmac, MultipathMode, SctpExtension, SctpHost } from '@rserpool/sctp/engine';
 import type { IpAddress, MessageTransport } from '@rserpool/wire';

@@ -1,5 +1,5 @@
 import { BlockList, isIP } from 'node:net';
-import { TransportError } from '@rserpool/core';
+import { TransportError } from '@rserpool/pool-engine';
 import { multipathModes } from '@rserpool/sctp';
 import type { MultipathMode } from '@rserpool/sctp';
 import type { OwnSctpTransportOptions } from './own-sctp-transport.ts';

@@ -1,4 +1,4 @@
-import { TransportError, checkMessage, messageOverheadBytes } from '@rserpool/core';
+import { TransportError, checkMessage, messageOverheadBytes } from '@rserpool/pool-engine';
 import type {
   Association,
   AssociationHandler,
@@ -7,7 +7,7 @@ import type {
   Message,
   NetworkPath,
   Timer,
-} from '@rserpool/core';
+} from '@rserpool/pool-engine';
 import { SctpError } from '@rserpool/sctp/engine';
 import type {
   AssociationHandler as SctpHandler,

@@ -1,5 +1,5 @@
-import { checkMessage } from '@rserpool/core';
-import type { Association, AssociationHandler, Message } from '@rserpool/core';
+import { checkMessage } from '@rserpool/pool-engine';
+import type { Association, AssociationHandler, Message } from '@rserpool/pool-engine';
 import type { MessageTransport } from '@rserpool/wire';
 import { sctpTransportOf } from './sctp-udp-association.ts';
 

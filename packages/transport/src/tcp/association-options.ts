@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import type { Association, AssociationHandler } from '@rserpool/core';
+import type { Association, AssociationHandler } from '@rserpool/pool-engine';
 import { encodeControlFrame, type HelloFrame, type MessageTransport } from '@rserpool/wire';
 import type { TransportLimits, TransportTiming } from '../limits.ts';
 import type { TransportLog } from '../transport-log.ts';

@@ -1,5 +1,5 @@
-import { messageOverheadBytes } from '@rserpool/core';
-import type { Message, SharedPlaces } from '@rserpool/core';
+import { messageOverheadBytes } from '@rserpool/pool-engine';
+import type { Message, SharedPlaces } from '@rserpool/pool-engine';
 import type { DataFrame } from '@rserpool/wire';
 import type { TransportLimits } from '../limits.ts';
 import type { Receipt } from './receipt.ts';

@@ -1,4 +1,4 @@
-import { isLoopback } from '@rserpool/core';
+import { isLoopback } from '@rserpool/pool-engine';
 import { machine } from '@rserpool/sctp/internal';
 import type { TcpAssociation } from './tcp-association.ts';
 

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
-import { PayloadProtocol } from '@rserpool/core';
-import type { Message } from '@rserpool/core';
+import { PayloadProtocol } from '@rserpool/pool-engine';
+import type { Message } from '@rserpool/pool-engine';
 import { encodeControlFrame } from '@rserpool/wire';
 import { Outbox } from '../outbox.ts';
 import { nextTick, setImmediate } from '../real-time.ts';

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
-import { checkMessage } from '@rserpool/core';
-import type { Association, AssociationHandler, DownReason, Message } from '@rserpool/core';
+import { checkMessage } from '@rserpool/pool-engine';
+import type { Association, AssociationHandler, DownReason, Message } from '@rserpool/pool-engine';
 import { encodeControlFrame, FrameDecoder, printable } from '@rserpool/wire';
 import type { DataFrame, DecodedFrame, HelloFrame, MalformedFrame, MessageTransport } from '@rserpool/wire';
 import { queueMicrotask } from '../real-time.ts';

@@ -1,7 +1,7 @@
 import { Socket, connect as connectTcp, createServer } from 'node:net';
 import type { Server } from 'node:net';
-import { SharedPlaces, TransportError } from '@rserpool/core';
-import type { Association, AssociationHandler, Endpoint, TransportPort } from '@rserpool/core';
+import { SharedPlaces, TransportError } from '@rserpool/pool-engine';
+import type { Association, AssociationHandler, Endpoint, TransportPort } from '@rserpool/pool-engine';
 import type { MessageTransport } from '@rserpool/wire';
 import { transportLimits, transportTiming, unfinishedBytes } from '../limits.ts';
 import type { TransportLimits, TransportTiming } from '../limits.ts';

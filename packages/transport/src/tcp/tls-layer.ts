@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { checkServerIdentity, connect, createSecureContext, createServer } from 'node:tls';
 import type { ConnectionOptions, SecureContext, Server, TLSSocket } from 'node:tls';
-import { TransportError } from '@rserpool/core';
+import { TransportError } from '@rserpool/pool-engine';
 import { encodeControlFrame } from '@rserpool/wire';
 import type { TransportLog } from '../transport-log.ts';
 import { chainsToTrustedRoot } from './certificate-chain.ts';

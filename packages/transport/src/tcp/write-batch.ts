@@ -1,4 +1,4 @@
-import type { Message } from '@rserpool/core';
+import type { Message } from '@rserpool/pool-engine';
 import { ackSizeBytes, dataHeaderSizeBytes, writeAck, writeDataHeader } from '@rserpool/wire';
 
 /** Messages up to this size are copied into one buffer with their headers. Larger ones are written without copying. */

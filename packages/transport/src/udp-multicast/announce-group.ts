@@ -1,6 +1,6 @@
 import type { Socket } from 'node:dgram';
 import { isIP } from 'node:net';
-import { TransportError } from '@rserpool/core';
+import { TransportError } from '@rserpool/pool-engine';
 import { beginsEpisode } from '@rserpool/sctp/internal';
 import type { IpAddress } from '@rserpool/wire';
 import { logSendError } from '../host-failures.ts';

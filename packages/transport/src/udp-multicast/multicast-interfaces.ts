@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { TransportError } from '@rserpool/core';
+import { TransportError } from '@rserpool/pool-engine';
 import type { IpAddress } from '@rserpool/wire';
 
 type Family = 'IPv4' | 'IPv6';

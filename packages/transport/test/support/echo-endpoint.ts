@@ -1,4 +1,4 @@
-import type { Association, AssociationHandler, DownReason, Endpoint, Message } from '@rserpool/core';
+import type { Association, AssociationHandler, DownReason, Endpoint, Message } from '@rserpool/pool-engine';
 import type { MessageTransport } from '@rserpool/wire';
 import { expect, onTestFinished } from 'vitest';
 import { TcpTransport } from '../../src/tcp/tcp-transport.ts';

@@ -43,7 +43,7 @@ function httpUser(method: string): Requester {
 }
 
 async function jobUser(): Promise<Requester> {
-  const { planJob, runJobs } = await import('@rserpool/run');
+  const { planJob, runJobs } = await import('@rserpool/jobs');
   const run = async (command: string): Promise<string> => {
     const job = planJob({ command, inputs: [], returns: [] }, { seq: 1, values: ['x'], names: [] });
     const { succeeded } = await runJobs([job], { pool, client: { log } });

@@ -77,7 +77,7 @@ const starts: Record<typeof service, () => Promise<unknown>> = {
     // A job is a process of its own, so it asks its machine to die.
     process.env['SERVER_PID'] = String(process.pid);
     process.on('SIGUSR2', die);
-    const { serveScripting } = await import('@rserpool/run');
+    const { serveScripting } = await import('@rserpool/jobs');
     return serveScripting({ ...options, jobs: 1, allowUnsigned: true });
   },
 };

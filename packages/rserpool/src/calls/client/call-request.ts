@@ -1,5 +1,5 @@
-import { encodeValue } from '@rserpool/call-engine';
-import type { CallSession, EncodedValue } from '@rserpool/call-engine';
+import { encodeValue } from '@rserpool/rpc-engine';
+import type { CallSession, EncodedValue } from '@rserpool/rpc-engine';
 import { performance } from '@rserpool/transport';
 import type { CallOptions } from './call-options.ts';
 import type { CallingPool } from './calling-pool.ts';

@@ -1,5 +1,5 @@
-import { callFailures, withLosses } from '@rserpool/call-engine';
-import type { CallOutcome } from '@rserpool/call-engine';
+import { callFailures, withLosses } from '@rserpool/rpc-engine';
+import type { CallOutcome } from '@rserpool/rpc-engine';
 import { nextTurn } from '@rserpool/transport';
 import { CallError, errorOfCall, markUnfinished } from '../call-error.ts';
 import { ClientCall, checkMeta } from '../hooks.ts';

@@ -1,6 +1,6 @@
-import { CallClient } from '@rserpool/call-engine';
-import type { CallSession } from '@rserpool/call-engine';
-import type { ElementSelector, FailoverCompleted, Timer } from '@rserpool/core';
+import { CallClient } from '@rserpool/rpc-engine';
+import type { CallSession } from '@rserpool/rpc-engine';
+import type { ElementSelector, FailoverCompleted, Timer } from '@rserpool/pool-engine';
 import { ErrorCode, PoolUser, RSerPoolError } from '@rserpool/pool';
 import type { PoolUserOptions } from '@rserpool/pool';
 import { consoleLog, guarded, guardedLog, noKey, pick } from '@rserpool/pool/internal';

@@ -1,4 +1,4 @@
-import type { FailoverCompleted } from '@rserpool/core';
+import type { FailoverCompleted } from '@rserpool/pool-engine';
 import type { PoolUser, PoolUserOptions } from '@rserpool/pool';
 import { callback, milliseconds, poolName, poolUserChecks } from '@rserpool/pool/internal';
 import type { Checks } from '@rserpool/pool/internal';

@@ -1,6 +1,6 @@
 import { addAbortListener } from 'node:events';
-import { callFailures } from '@rserpool/call-engine';
-import type { CallSession } from '@rserpool/call-engine';
+import { callFailures } from '@rserpool/rpc-engine';
+import type { CallSession } from '@rserpool/rpc-engine';
 import { ErrorCode } from '@rserpool/pool';
 import { nextTurn, performance } from '@rserpool/transport';
 import type { CallTries } from './call-tries.ts';

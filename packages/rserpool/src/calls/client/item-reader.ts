@@ -1,4 +1,4 @@
-import { callFailures } from '@rserpool/call-engine';
+import { callFailures } from '@rserpool/rpc-engine';
 import { ErrorCode } from '@rserpool/pool';
 import { IncomingQueue } from '@rserpool/transport';
 import { notAStream } from '../../browser/protocol.ts';

@@ -1,8 +1,8 @@
 import { addAbortListener } from 'node:events';
-import { callFailures, withLosses } from '@rserpool/call-engine';
-import type { CallAttempt, CallObserver, CallOutcome, PendingCall } from '@rserpool/call-engine';
-import { TransportError } from '@rserpool/core';
-import type { FailoverReason } from '@rserpool/core';
+import { callFailures, withLosses } from '@rserpool/rpc-engine';
+import type { CallAttempt, CallObserver, CallOutcome, PendingCall } from '@rserpool/rpc-engine';
+import { TransportError } from '@rserpool/pool-engine';
+import type { FailoverReason } from '@rserpool/pool-engine';
 import { ErrorCode } from '@rserpool/pool';
 import { deferred, guarded } from '@rserpool/pool/internal';
 import type { Deferred } from '@rserpool/pool/internal';

@@ -1,4 +1,4 @@
-import { TransportError } from '@rserpool/core';
+import { TransportError } from '@rserpool/pool-engine';
 import { ErrorCode } from '@rserpool/pool';
 import { flag, plainObject, wrongArgument } from '@rserpool/pool/internal';
 import { CallError, errorOfCall } from '../call-error.ts';

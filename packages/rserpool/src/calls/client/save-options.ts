@@ -1,5 +1,5 @@
-import { decodeText } from '@rserpool/call-engine';
-import type { EncodedValue } from '@rserpool/call-engine';
+import { decodeText } from '@rserpool/rpc-engine';
+import type { EncodedValue } from '@rserpool/rpc-engine';
 import { ErrorCode } from '@rserpool/pool';
 import { checkExactOptions, flag } from '@rserpool/pool/internal';
 import type { Checks } from '@rserpool/pool/internal';

@@ -1,4 +1,4 @@
-import { callFailures } from '@rserpool/call-engine';
+import { callFailures } from '@rserpool/rpc-engine';
 import { check, checkExactOptions, milliseconds } from '@rserpool/pool/internal';
 import type { Checks } from '@rserpool/pool/internal';
 import { CallError } from '../call-error.ts';

@@ -1,5 +1,5 @@
-import { maxJournalBytes } from '@rserpool/call-engine';
-import type { SavedSession } from '@rserpool/call-engine';
+import { maxJournalBytes } from '@rserpool/rpc-engine';
+import type { SavedSession } from '@rserpool/rpc-engine';
 
 /**
  * A token is its version and the whole cookie. In `s3`, the name of the history follows, together with a change. In `s2` and `s3`, the

@@ -1,8 +1,8 @@
 import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
-import { encodeValue } from '@rserpool/call-engine';
-import type { PendingCall } from '@rserpool/call-engine';
-import { TransportError } from '@rserpool/core';
+import { encodeValue } from '@rserpool/rpc-engine';
+import type { PendingCall } from '@rserpool/rpc-engine';
+import { TransportError } from '@rserpool/pool-engine';
 import { isStream } from '../hooks.ts';
 
 /** The sources that a call has read or closed. */

@@ -1,4 +1,4 @@
-import type { CallScheduler } from '@rserpool/call-engine';
+import type { CallScheduler } from '@rserpool/rpc-engine';
 import type { Log, PoolElement, PoolUser } from '@rserpool/pool';
 import { spread } from '@rserpool/pool/internal';
 import type { LayerReports } from '@rserpool/pool/internal';

@@ -1,4 +1,4 @@
-import type { CallScheduler } from '@rserpool/call-engine';
+import type { CallScheduler } from '@rserpool/rpc-engine';
 import type { PoolElement } from '@rserpool/pool';
 import type { ProtocolLayer } from '@rserpool/pool/internal';
 import type { CallMetrics } from './call-metrics.ts';

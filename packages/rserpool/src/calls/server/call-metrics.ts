@@ -1,5 +1,5 @@
-import { callEndings, callFailures } from '@rserpool/call-engine';
-import type { CallEnding, CallMeter, CallScheduler } from '@rserpool/call-engine';
+import { callEndings, callFailures } from '@rserpool/rpc-engine';
+import type { CallEnding, CallMeter, CallScheduler } from '@rserpool/rpc-engine';
 import { numberText } from '@rserpool/pool/internal';
 import type { MetricRegistry, RefusedStateReason, Sample, SessionMetrics } from '@rserpool/pool/internal';
 import { RecentCalls } from './recent-calls.ts';

@@ -1,4 +1,4 @@
-import type { RunningCall, ServedCall } from '@rserpool/call-engine';
+import type { RunningCall, ServedCall } from '@rserpool/rpc-engine';
 import { ErrorCode } from '@rserpool/pool';
 import { CallError } from '../call-error.ts';
 import type { Call } from '../call-types.ts';

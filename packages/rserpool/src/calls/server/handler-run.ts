@@ -1,7 +1,7 @@
 import { types } from 'node:util';
-import { callFailures } from '@rserpool/call-engine';
-import type { CallFailure, ServedCall } from '@rserpool/call-engine';
-import { TransportError } from '@rserpool/core';
+import { callFailures } from '@rserpool/rpc-engine';
+import type { CallFailure, ServedCall } from '@rserpool/rpc-engine';
+import { TransportError } from '@rserpool/pool-engine';
 import { ErrorCode } from '@rserpool/pool';
 import type { Log } from '@rserpool/pool';
 import { formatThrown } from '@rserpool/pool/internal';

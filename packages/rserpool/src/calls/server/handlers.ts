@@ -1,6 +1,6 @@
 import { types } from 'node:util';
-import { ResultPacker } from '@rserpool/call-engine';
-import type { CallService, RunningCall, ServedCall } from '@rserpool/call-engine';
+import { ResultPacker } from '@rserpool/rpc-engine';
+import type { CallService, RunningCall, ServedCall } from '@rserpool/rpc-engine';
 import type { Log } from '@rserpool/pool';
 import { wrongArgument } from '@rserpool/pool/internal';
 import { schemasOf } from './contracts.ts';

@@ -1,6 +1,6 @@
 import { getHeapStatistics } from 'node:v8';
-import { MemoryBudget } from '@rserpool/call-engine';
-import type { InputBudgets } from '@rserpool/call-engine';
+import { MemoryBudget } from '@rserpool/rpc-engine';
+import type { InputBudgets } from '@rserpool/rpc-engine';
 import { heapSize, maxYoungGenerationBytes, mebibyte } from './heap-size.ts';
 import type { HeapSize } from './heap-size.ts';
 

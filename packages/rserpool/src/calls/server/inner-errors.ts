@@ -1,5 +1,5 @@
 // What a handler's caller gets when a call inside the handler fails.
-import { callFailures } from '@rserpool/call-engine';
+import { callFailures } from '@rserpool/rpc-engine';
 import { ErrorCode } from '@rserpool/pool';
 import { CallError, isChosenFailure, originOf } from '../call-error.ts';
 

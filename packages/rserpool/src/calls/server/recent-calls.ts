@@ -1,4 +1,4 @@
-import type { CallEnding } from '@rserpool/call-engine';
+import type { CallEnding } from '@rserpool/rpc-engine';
 import { clearInterval, setInterval } from '@rserpool/transport';
 import type { ElementDescription } from '@rserpool/wire';
 

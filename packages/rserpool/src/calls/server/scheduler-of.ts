@@ -1,5 +1,5 @@
 // Apart from serve.ts, so that `rserpool/rpc/handler` does not load the pool element and its transports.
-import { CallScheduler, callLimitDefaults } from '@rserpool/call-engine';
+import { CallScheduler, callLimitDefaults } from '@rserpool/rpc-engine';
 import { pick } from '@rserpool/pool/internal';
 import type { Given } from '@rserpool/pool/internal';
 import type { NodeHost } from '@rserpool/transport';

@@ -1,5 +1,5 @@
 import { constants } from 'node:os';
-import { maxValueBytes } from '@rserpool/call-engine';
+import { maxValueBytes } from '@rserpool/rpc-engine';
 import type { PoolElementOptions } from '@rserpool/pool';
 import {
   callback,

@@ -1,5 +1,5 @@
-import { CallServer } from '@rserpool/call-engine';
-import type { CallScheduler, CallServerOptions } from '@rserpool/call-engine';
+import { CallServer } from '@rserpool/rpc-engine';
+import type { CallScheduler, CallServerOptions } from '@rserpool/rpc-engine';
 import { NodeHost, PoolElement } from '@rserpool/pool';
 import type { Log, PoolElementOptions, ServedSession } from '@rserpool/pool';
 import {

@@ -1,6 +1,6 @@
 // Finds what a class would lose when a session moves to another server.
 import { EventEmitter } from 'node:events';
-import { KeptState } from '@rserpool/call-engine';
+import { KeptState } from '@rserpool/rpc-engine';
 import { privateFieldsOf } from './class-source.ts';
 import { messageOf } from '../call-error.ts';
 import { ancestryOf, wrongHandler } from './served-methods.ts';

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import type { CallServer, StateSealing } from '@rserpool/call-engine';
+import type { CallServer, StateSealing } from '@rserpool/rpc-engine';
 import { ErrorCode, RSerPoolError } from '@rserpool/pool';
 import {
   consoleLog,

@@ -1,6 +1,6 @@
 // A client that writes the messages of calls itself, and makes mistakes.
 import { once } from 'node:events';
-import { readReply } from '@rserpool/call-engine';
+import { readReply } from '@rserpool/rpc-engine';
 import { until } from '@rserpool/testkit/until';
 import { expect, test } from 'vitest';
 import { never } from '../../../../pool/src/waiting.ts';

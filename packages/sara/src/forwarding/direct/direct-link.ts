@@ -3,7 +3,7 @@ import { BlockList, isIPv4 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { NetworkInterfaceInfo } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Host } from '@rserpool/core';
+import type { Host } from '@rserpool/pool-engine';
 import { FrameSocket, virtualHeaderBytes } from '@rserpool/transport';
 import type { FilterInstruction } from '@rserpool/transport';
 import { outputOf } from '@rserpool/transport/child-process';

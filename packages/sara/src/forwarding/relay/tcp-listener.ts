@@ -1,6 +1,6 @@
 import { createServer } from 'node:net';
 import type { DropArgument, Server, Socket } from 'node:net';
-import type { Host, Timer } from '@rserpool/core';
+import type { Host, Timer } from '@rserpool/pool-engine';
 import type { Refusals } from '../../admission/refusals.ts';
 import { addressText } from '../../sessions/address.ts';
 import type { Address } from '../../sessions/address.ts';

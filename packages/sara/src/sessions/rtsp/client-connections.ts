@@ -1,4 +1,4 @@
-import type { Timer } from '@rserpool/core';
+import type { Timer } from '@rserpool/pool-engine';
 import { addressText } from '../address.ts';
 import type { Address } from '../address.ts';
 import { plainSession } from '../call.ts';

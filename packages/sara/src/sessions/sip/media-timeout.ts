@@ -1,4 +1,4 @@
-import type { Timer } from '@rserpool/core';
+import type { Timer } from '@rserpool/pool-engine';
 import { callKey } from '../call.ts';
 import type { Call } from '../call.ts';
 import { mediaDialog } from './dialog.ts';

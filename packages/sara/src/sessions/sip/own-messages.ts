@@ -1,4 +1,4 @@
-import { hashOf } from '@rserpool/core';
+import { hashOf } from '@rserpool/pool-engine';
 import { addressText } from '../address.ts';
 import { callKey, callerOf, otherSide } from '../call.ts';
 import type { Call, Side } from '../call.ts';

@@ -1,4 +1,4 @@
-import type { Timer } from '@rserpool/core';
+import type { Timer } from '@rserpool/pool-engine';
 import type { SipAddress } from '../address.ts';
 import type { Side } from '../call.ts';
 import type { DispatcherHost } from '../protocol.ts';

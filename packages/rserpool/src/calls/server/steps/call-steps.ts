@@ -1,4 +1,4 @@
-import type { Journal, ServedCall } from '@rserpool/call-engine';
+import type { Journal, ServedCall } from '@rserpool/rpc-engine';
 import { CallError, errorOfCall } from '../../call-error.ts';
 import type { Cancellation } from '../cancellation.ts';
 import { runScope } from './discarded-rejections.ts';

@@ -1,4 +1,4 @@
-import { callFailures } from '@rserpool/call-engine';
+import { callFailures } from '@rserpool/rpc-engine';
 import { CallError, resumeAdvice } from '../../call-error.ts';
 import { isPerhapsDone } from '../inner-errors.ts';
 import { ReconciliationRequired } from './reconciliation.ts';

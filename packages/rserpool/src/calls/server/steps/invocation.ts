@@ -1,4 +1,4 @@
-import type { ServedCall } from '@rserpool/call-engine';
+import type { ServedCall } from '@rserpool/rpc-engine';
 import { formatThrown, never } from '@rserpool/pool/internal';
 import { isCausedByDiscard, runScope } from './discarded-rejections.ts';
 import type { RunScope } from './discarded-rejections.ts';

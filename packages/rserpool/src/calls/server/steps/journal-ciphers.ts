@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto';
-import type { JournalCipher, JournalCiphers } from '@rserpool/call-engine';
+import type { JournalCipher, JournalCiphers } from '@rserpool/rpc-engine';
 import { nodeCookieCrypto } from '@rserpool/pool';
 import { messageOf } from '../../call-error.ts';
 

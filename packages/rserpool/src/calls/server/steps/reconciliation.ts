@@ -1,5 +1,5 @@
 // The cases in which continuing a call could double or contradict an effect. Only the application can resolve them.
-import type { ServedCall } from '@rserpool/call-engine';
+import type { ServedCall } from '@rserpool/rpc-engine';
 import { stepKeyOf } from './running-step.ts';
 import type { StepDefinition } from './step-execution.ts';
 import type { StepLog } from './step-log.ts';

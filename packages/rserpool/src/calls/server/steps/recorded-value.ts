@@ -1,6 +1,6 @@
 // How the outcomes of steps are written to the journal, and read from it. The first run gets the recorded copy too, so that no replay can
 // differ from it.
-import { decodeText, textOfValue, withinLimit } from '@rserpool/call-engine';
+import { decodeText, textOfValue, withinLimit } from '@rserpool/rpc-engine';
 import { CallError, matchesSubclass, messageOf } from '../../call-error.ts';
 import type { EncodedOutcome } from './step-log.ts';
 import { restoreShape } from './stored-error-classes.ts';

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { decodeText, sortedForm, stepKeyMark, textOfValue } from '@rserpool/call-engine';
-import type { EncodedValue, ServedCall } from '@rserpool/call-engine';
+import { decodeText, sortedForm, stepKeyMark, textOfValue } from '@rserpool/rpc-engine';
+import type { EncodedValue, ServedCall } from '@rserpool/rpc-engine';
 import { Cancellation } from '../cancellation.ts';
 import type { ParentCall } from '../../parent-call.ts';
 import { digest } from '../state-keys.ts';

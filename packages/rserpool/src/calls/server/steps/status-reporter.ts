@@ -1,5 +1,5 @@
-import type { CallStatus, ServedCall } from '@rserpool/call-engine';
-import type { Timer } from '@rserpool/core';
+import type { CallStatus, ServedCall } from '@rserpool/rpc-engine';
+import type { Timer } from '@rserpool/pool-engine';
 import type { StepDefinition } from './step-execution.ts';
 
 /** A step that ends sooner costs no message. */

@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { Journal, ServedCall } from '@rserpool/call-engine';
+import type { Journal, ServedCall } from '@rserpool/rpc-engine';
 import type { Cancellation } from '../cancellation.ts';
 import type { CallFacts } from './running-step.ts';
 import type { StatusReporter } from './status-reporter.ts';

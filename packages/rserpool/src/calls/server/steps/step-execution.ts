@@ -1,5 +1,5 @@
-import type { ServedCall } from '@rserpool/call-engine';
-import type { Timer } from '@rserpool/core';
+import type { ServedCall } from '@rserpool/rpc-engine';
+import type { Timer } from '@rserpool/pool-engine';
 import { deferred } from '@rserpool/pool/internal';
 import { messageOf } from '../../call-error.ts';
 import { isPerhapsDone, isTerminalError } from '../inner-errors.ts';

@@ -1,5 +1,5 @@
-import { textOfValue } from '@rserpool/call-engine';
-import { redactCredentials } from '@rserpool/core';
+import { textOfValue } from '@rserpool/rpc-engine';
+import { redactCredentials } from '@rserpool/pool-engine';
 import { deferred, formatThrown } from '@rserpool/pool/internal';
 import { messageOf } from '../../call-error.ts';
 import { isTerminalError } from '../inner-errors.ts';

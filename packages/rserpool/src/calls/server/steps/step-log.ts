@@ -1,6 +1,6 @@
 // The entries of a journal. Each is a kind, a space, the step's name in JSON, a tab and a value (docs/reference/formats/calls.md).
-import { decodeText, textOfValue } from '@rserpool/call-engine';
-import type { Departure, Journal } from '@rserpool/call-engine';
+import { decodeText, textOfValue } from '@rserpool/rpc-engine';
+import type { Departure, Journal } from '@rserpool/rpc-engine';
 
 /** A step has one `value` or `error`, or in a stored journal `unserialisable`. A source has `part`s, and then its `end` or an `error`. */
 export interface EncodedOutcome {

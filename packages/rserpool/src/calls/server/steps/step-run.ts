@@ -1,5 +1,5 @@
-import { graceMs } from '@rserpool/call-engine';
-import type { Timer } from '@rserpool/core';
+import { graceMs } from '@rserpool/rpc-engine';
+import type { Timer } from '@rserpool/pool-engine';
 import { never } from '@rserpool/pool/internal';
 import { nextTick } from '@rserpool/transport';
 import { messageOf } from '../../call-error.ts';

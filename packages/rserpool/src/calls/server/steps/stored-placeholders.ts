@@ -1,6 +1,6 @@
 // Reads stored journals with the entry `unserialisable`: a step has succeeded, but its result was dropped. Nothing writes that any more.
-import { textOfValue } from '@rserpool/call-engine';
-import { TransportError } from '@rserpool/core';
+import { textOfValue } from '@rserpool/rpc-engine';
+import { TransportError } from '@rserpool/pool-engine';
 import { CallError, messageOf } from '../../call-error.ts';
 import { asDiscardError } from './discarded-rejections.ts';
 

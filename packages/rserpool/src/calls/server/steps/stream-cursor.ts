@@ -1,4 +1,4 @@
-import type { Journal, ServedCall } from '@rserpool/call-engine';
+import type { Journal, ServedCall } from '@rserpool/rpc-engine';
 import type { Outcome, StepLog, StopPoint } from './step-log.ts';
 
 /**

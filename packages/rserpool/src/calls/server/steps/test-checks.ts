@@ -1,4 +1,4 @@
-import { textOfValue } from '@rserpool/call-engine';
+import { textOfValue } from '@rserpool/rpc-engine';
 import { CallError } from '../../call-error.ts';
 import { digest } from '../state-keys.ts';
 import { RunningStep } from './running-step.ts';

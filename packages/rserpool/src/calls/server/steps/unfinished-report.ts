@@ -1,4 +1,4 @@
-import type { LogLevel } from '@rserpool/core';
+import type { LogLevel } from '@rserpool/pool-engine';
 import { callAuditEvents } from '@rserpool/pool/internal';
 import { isTerminalError } from '../inner-errors.ts';
 import { stepKeyOf } from './running-step.ts';

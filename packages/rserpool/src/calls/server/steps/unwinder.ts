@@ -1,6 +1,6 @@
-import { graceMs } from '@rserpool/call-engine';
-import type { ServedCall } from '@rserpool/call-engine';
-import type { Timer } from '@rserpool/core';
+import { graceMs } from '@rserpool/rpc-engine';
+import type { ServedCall } from '@rserpool/rpc-engine';
+import type { Timer } from '@rserpool/pool-engine';
 import { waitAtMost } from '@rserpool/pool/internal';
 import { newDiscardError } from './discarded-rejections.ts';
 

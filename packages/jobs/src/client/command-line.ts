@@ -1,0 +1,208 @@
+import { randomInt } from 'node:crypto';
+import { wrongInput } from '../errors.ts';
+import { fill, fillCommand, takesCommands } from '../engine/command-template.ts';
+import type { FillOptions, JobValues } from '../engine/command-template.ts';
+import type { Job } from '../engine/job-queue.ts';
+import { combinations, grouped, sideBySide, splitCommandLine } from '../engine/job-values.ts';
+import type { Grouping, Row, Table, ValueSource } from '../engine/job-values.ts';
+import { variablesFor } from '../engine/job-variables.ts';
+import type { BlockOptions } from '../engine/line-blocks.ts';
+import { maxCommandBytes, planJob } from '../engine/plan-jobs.ts';
+import type { JobTemplate } from '../engine/plan-jobs.ts';
+import { RowReader } from '../engine/row-reader.ts';
+import type { RowOptions } from '../engine/row-reader.ts';
+import { templateChecks } from '../engine/template-checks.ts';
+import { textLines } from '../engine/text-lines.ts';
+import type { ValueFiles } from './value-files.ts';
+
+/** Jobs as GNU parallel describes them. */
+export interface CommandLine extends RowOptions, FillOptions {
+  /** The command, and its values after `:::` and `::::`. */
+  readonly words: readonly string[];
+  /** Files with values, which come before those of the words. */
+  readonly argFiles?: readonly string[] | undefined;
+  /** Ends a value in files, instead of a line break. */
+  readonly delimiter?: string | undefined;
+  readonly skipsFirstLine?: boolean | undefined;
+  /** Takes all sources side by side. */
+  readonly isLinked?: boolean | undefined;
+  /** Reads all values, and takes them in a random order. */
+  readonly isShuffled?: boolean | undefined;
+  readonly grouping?: Grouping | undefined;
+  /** The shell takes each word as it is. */
+  readonly isQuoted?: boolean | undefined;
+  /** With placeholders, as are `returns` and `tag`. */
+  readonly inputs?: readonly string[] | undefined;
+  readonly returns?: readonly string[] | undefined;
+  readonly tag?: string | undefined;
+  /** To send besides those that the command names: `NAME` or `NAME=value`. */
+  readonly variables?: readonly string[] | undefined;
+  /** Instead of values: a job for each block of standard input, or for each machine. */
+  readonly each?: Omit<BlockOptions, 'lines' | 'hasHeader'> | 'machine' | undefined;
+}
+
+interface Context {
+  readonly results?: string | undefined;
+  /** Each line of a value after `:::` is a value, as in GNU parallel. */
+  readonly splitsValues?: boolean | undefined;
+  readonly tell: (text: string) => void;
+}
+
+/** Makes jobs while they are needed. Everything throws RSerPoolError invalid-argument for what its user has to correct. */
+export class CommandLineJobs implements AsyncIterable<Job> {
+  readonly line: CommandLine;
+  readonly #context: Context;
+  readonly #files: ValueFiles;
+  readonly #template: JobTemplate;
+  readonly #sources: readonly [ValueSource, ...ValueSource[]];
+  readonly #check: (job: JobValues) => void;
+  readonly #exported = { ...process.env };
+  readonly #variables: Job['variables'];
+
+  constructor(line: CommandLine, context: Context, files: ValueFiles) {
+    const { argFiles = [], inputs = [], returns = [], variables = [], replace, repeatsWords } = line;
+    const { command, words, sources } = splitCommandLine(line.words);
+    const file = (path: string): ValueSource => ({ type: 'file', items: [path], isLinked: false });
+    const [first = file('-'), ...others] = [...argFiles.map(file), ...sources];
+    this.line = line;
+    this.#context = context;
+    this.#files = files;
+    this.#sources = [first, ...others];
+    this.#template = {
+      command,
+      inputs,
+      returns,
+      replace,
+      repeatsWords,
+      words: line.isQuoted === true ? words : undefined,
+      isGrouped: line.grouping !== undefined,
+    };
+    try {
+      const tag = line.tag?.replaceAll('{%}', '') ?? '';
+      this.#check = templateChecks(this.#template, [tag, context.results ?? ''], context.tell);
+      this.#variables = variablesFor(command, variables, this.#exported);
+    } catch (thrown) {
+      throw wrongInput(thrown);
+    }
+  }
+
+  /** Whether the jobs can be iterated more than once. False if values come from a pipe. */
+  get canRepeat(): boolean {
+    return this.#sources.every(
+      ({ type, items }) => type === 'values' || !items.some((path) => this.#files.isPipe(path)),
+    );
+  }
+
+  job(row: JobValues): Job {
+    const template = this.#template;
+    const { tag, variables = [] } = this.line;
+    try {
+      this.#check(row);
+      const job = planJob(template, row);
+      return Object.assign(job, {
+        tag: tag === undefined ? undefined : fill(tag, row, template),
+        ...(tag?.includes('{%}') === true && {
+          tagAt: (slot: number) => fill(tag, { ...row, slot }, template),
+        }),
+        variables: takesCommands(template.command, row, template)
+          ? variablesFor(job.command, variables, this.#exported)
+          : this.#variables,
+      });
+    } catch (thrown) {
+      throw wrongInput(thrown);
+    }
+  }
+
+  /** The first source streams. The others are read before, because each of its rows needs them. */
+  async *[Symbol.asyncIterator](): AsyncGenerator<Job> {
+    const { isLinked = false, skipsFirstLine = false, grouping } = this.line;
+    try {
+      const [source, ...sources] = this.#sources;
+      const first = this.#open(source, skipsFirstLine);
+      const readers = [first.reader];
+      const others: Table[] = [];
+      for (const other of sources) {
+        const { reader, rows } = this.#open(other, false);
+        const table = { rows: new Array<Row>(), isLinked: other.isLinked };
+        for await (const row of rows) table.rows.push(row);
+        readers.push(reader);
+        others.push(table);
+      }
+      let rows = others.length === 0 ? first.rows : (isLinked ? sideBySide : product)(first.rows, others);
+      if (this.line.isShuffled === true) rows = shuffled(rows);
+      if (grouping !== undefined) rows = grouped(rows, grouping, (row) => this.#shareOf(row));
+      let seq = 0;
+      let names: Row | undefined;
+      for await (const values of rows) {
+        names ??= readers.flatMap((reader) => reader.names ?? []);
+        yield this.job({ seq: ++seq, values, names });
+      }
+    } catch (thrown) {
+      throw wrongInput(thrown);
+    }
+  }
+
+  #open(
+    { type, items }: ValueSource,
+    skipsFirstLine: boolean,
+  ): { readonly reader: RowReader; readonly rows: AsyncIterable<Row> } {
+    const [path = '-'] = items;
+    const file = type === 'values' ? undefined : path.replace(/^-$/, 'standard input');
+    const reader = new RowReader(file, this.line, this.#context.tell);
+    const batches =
+      file === undefined ? [this.#valuesOf(items)] : textLines(this.#files.open(path), this.line.delimiter);
+    const isAlone = this.#sources.length === 1;
+    async function* rows(): AsyncGenerator<Row> {
+      let [lines, isEmpty] = [0, true];
+      for await (const batch of batches)
+        for (const line of batch) {
+          if (lines++ === 0 && skipsFirstLine) {
+            reader.skip();
+            continue;
+          }
+          const row = reader.read(line);
+          if (row === undefined) continue;
+          isEmpty = false;
+          yield row;
+        }
+      reader.end();
+      if (isEmpty && !isAlone) throw new Error(`${file ?? 'a :::'} has no values to combine with the others`);
+    }
+    return { reader, rows: rows() };
+  }
+
+  #valuesOf(items: readonly string[]): readonly string[] {
+    const { delimiter = '\n' } = this.line;
+    const { splitsValues = false, tell } = this.#context;
+    if (delimiter === '' || !items.some((item) => item.includes(delimiter))) return items;
+    if (splitsValues) return items.flatMap((item) => item.split(delimiter));
+    tell(
+      `a value after ::: contains ${JSON.stringify(delimiter)}, and stays one value; GNU parallel splits it there, and so do --here and :::: FILE. With -0, both keep it whole`,
+    );
+    return items;
+  }
+
+  #shareOf(row: Row): number {
+    const bytesWith = (values: Row): number =>
+      Buffer.byteLength(
+        fillCommand(this.#template.command, { seq: 2 ** 32, values, names: [] }, this.#template),
+      );
+    const once = bytesWith(row);
+    return (bytesWith([...row, ...row]) - once) / Math.max(1, maxCommandBytes - once);
+  }
+}
+
+async function* shuffled(source: AsyncIterable<Row>): AsyncGenerator<Row> {
+  const rows: Row[] = [];
+  for await (const row of source) {
+    const at = randomInt(rows.length + 1);
+    rows.push(rows[at] ?? row);
+    rows[at] = row;
+  }
+  yield* rows;
+}
+
+async function* product(first: AsyncIterable<Row>, others: readonly Table[]): AsyncGenerator<Row> {
+  let index = 0;
+  for await (const row of first) yield* combinations(row, index++, others);
+}

@@ -1,0 +1,227 @@
+// A run that continues a log with jobs that its command line does not make.
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import type { CommandLine } from '../src/client/command-line.ts';
+import { messageOf } from '../src/errors.ts';
+import { jobLogHeader } from '../src/engine/job-log.ts';
+import { runJobs } from '../src/run-jobs.ts';
+import type { RunJobsOptions } from '../src/run-jobs.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'rserpool-orphans-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+// linked.tsv and untrimmed.tsv were written by 6cb51ea1, the others by 61c7fb14 with the switch that their names give.
+cpSync(new URL('stored-logs', import.meta.url), directory, { recursive: true });
+
+type Line = readonly [seq: number, exitCode: number, command: string];
+
+/** @returns its name */
+function logOf(...lines: readonly Line[]): string {
+  const texts = lines.map(([seq, code, command]) => `${seq}\tnode\t1\t1\t0\t0\t${code}\t0\t${command}\n`);
+  writeFileSync(join(directory, 'log'), jobLogHeader + texts.join(''));
+  return 'log';
+}
+
+/** The commands that a run would start, what it says, and its error. */
+async function resume(
+  log: string,
+  words: readonly string[],
+  more: RunJobsOptions & Partial<CommandLine> = {},
+) {
+  const [commands, told]: [string[], string[]] = [[], []];
+  const short = (text: string): string => text.replaceAll(join(directory, '/'), '');
+  const error = await runJobs(
+    { words, ...more },
+    {
+      ...{ directory, jobLog: join(directory, log), isDryRun: true, ...more },
+      tell: (text) => told.push(short(text)),
+      write: async (to, data) => {
+        commands.push(Buffer.from(data).toString().trimEnd());
+        await more.write?.(to, data);
+      },
+    },
+  ).then(
+    () => undefined,
+    (thrown: unknown) => short(messageOf(thrown)),
+  );
+  return { commands, told: told.filter((text) => !text.includes('skipped')), error };
+}
+
+function pipeAsStdin(): PassThrough {
+  const pipe = new PassThrough();
+  const stdin = vi.spyOn(process, 'stdin', 'get').mockReturnValue(pipe as unknown as typeof process.stdin);
+  onTestFinished(() => stdin.mockRestore());
+  return pipe;
+}
+
+const stopsFor = (text: string) => ({
+  commands: [],
+  told: [],
+  error: expect.stringContaining(text) as string,
+});
+
+describe('a stored log', () => {
+  const linked = ['echo {1}-{2}; test {1} != c', ':::', 'a', 'b', 'c', ':::+', '1', '2'];
+
+  test('whose shorter linked source began again stops the run, and names the failed job', async () => {
+    expect((await resume('linked.tsv', linked)).error?.split('\n')).toEqual([
+      '[invalid-argument] --joblog: linked.tsv has 1 failed job that this command line does not make, and so would not repeat:',
+      '  job 3: echo c-1; test c != c',
+      'To repeat such jobs, run the command line that made them. To give them up, delete their lines from the log, or use another --joblog',
+    ]);
+    expect(await resume('linked.tsv', [...linked, '1'])).toEqual({
+      commands: ['echo c-1; test c != c'],
+      told: [],
+    });
+  });
+
+  test('with untrimmed cells says that its jobs had other commands', async () => {
+    const words = ['echo {v}; test {n} != 2', ':::', 'n,v', '1, a', '2, b'];
+    expect(await resume('untrimmed.tsv', words, { colsep: ',', hasHeader: true })).toEqual({
+      commands: ['echo a; test 1 != 2', 'echo b; test 2 != 2'],
+      told: [
+        "untrimmed.tsv also has 2 jobs that this command line does not make: for example the failed job 2: echo ' b'; test 2 != 2",
+      ],
+    });
+  });
+
+  test('with the meaning 0.1 is rejected, until its record is deleted', async () => {
+    const whole = [...linked, '1'];
+    expect(await resume('meaning-0.1.tsv', whole)).toEqual(stopsFor('was begun with --compatibility 0.1'));
+    rmSync(join(directory, '.meaning-0.1.tsv.sent'));
+    expect((await resume('meaning-0.1.tsv', whole)).commands).toEqual(['echo c-1; test c != c']);
+  });
+
+  test('with the meaning 0.2 is continued', async () => {
+    expect(await resume('meaning-0.2.tsv', ['echo {}; test {} != b', ':::', 'a', 'b', 'c', 'd'])).toEqual({
+      commands: ['echo b; test b != b', 'echo d; test d != b'],
+      told: [],
+    });
+  });
+});
+
+describe('a failed job that is not made stops the run before its first job', () => {
+  test.each([
+    ['at the end of the list', ['a', 'b']],
+    ['if a later job has moved to its number', ['a', 'b', 'd']],
+  ])('%s', async (_, values) => {
+    const log = logOf([1, 0, 'm a'], [2, 0, 'm b'], [3, 1, 'm c'], [4, 0, 'm d']);
+    expect(await resume(log, ['m', ':::', ...values])).toEqual(stopsFor('job 3: m c\n'));
+  });
+
+  test('if a linked source no longer begins again, in the middle of the list', async () => {
+    const commands = ['m 1 1 1', 'm 1 2 2', 'm 1 3 1', 'm 3 1 1', 'm 3 2 2', 'm 3 3 1'];
+    const log = logOf(...commands.map((command, index): Line => [index + 1, Number(index === 2), command]));
+    const words = 'm ::: 1 3 ::: 1 2 3 :::+ 1 2'.split(' ');
+    expect(await resume(log, words)).toEqual(stopsFor('job 3: m 1 3 1\n'));
+  });
+
+  test('in a list that is too long for the preview', async () => {
+    writeFileSync(join(directory, 'many'), 'a\n'.repeat(51_000));
+    expect(await resume(logOf([51_001, -1, 'm b']), ['m', '::::', 'many'])).toEqual(
+      stopsFor('job 51001: m b'),
+    );
+  });
+
+  test('of many, it names the first ten', async () => {
+    const log = logOf(...Array.from({ length: 12 }, (_, index): Line => [13 - index, 1, `m ${13 - index}`]));
+    expect(await resume(log, ['m', ':::', 'a'])).toEqual(stopsFor('  job 11: m 11\n  and 2 more\n'));
+  });
+});
+
+describe('a pipe whose writer waits for results', () => {
+  async function resumeSlowly(rest: string): ReturnType<typeof resume> {
+    const pipe = pipeAsStdin();
+    pipe.write('a\n');
+    const write = (): Promise<void> => {
+      if (pipe.writable) pipe.end(`b\n${rest}`);
+      return Promise.resolve();
+    };
+    return resume(logOf([3, 1, 'm c']), ['m'], { write });
+  }
+
+  test('loses no job', async () => {
+    expect(await resumeSlowly('c\n')).toEqual({ commands: ['m a', 'm b', 'm c'], told: [] });
+  });
+
+  test('fails at its end, if it has not brought the failed job', async () => {
+    expect(await resumeSlowly('')).toEqual({ ...stopsFor('job 3: m c'), commands: ['m a', 'm b'] });
+  });
+});
+
+describe('the run goes on', () => {
+  const mentions = (job: string): readonly string[] => [
+    `log also has 1 job that this command line does not make: ${job}`,
+  ];
+
+  test('with a longer list in another order', async () => {
+    const log = logOf([1, 0, 'm a'], [2, 1, 'm b']);
+    expect(await resume(log, ['m', ':::', 'b', 'c', 'a'])).toEqual({ commands: ['m b', 'm c'], told: [] });
+  });
+
+  test('without a job that has succeeded at last', async () => {
+    const log = logOf([1, 1, 'm a'], [1, 0, 'm a']);
+    expect(await resume(log, ['m', ':::', 'b'])).toEqual({ commands: ['m b'], told: mentions('job 1: m a') });
+  });
+
+  test('without a failed job, if it would not repeat that anyway', async () => {
+    expect(await resume(logOf([1, 1, 'm a']), ['m', ':::', 'b'], { skipsFailed: true })).toEqual({
+      commands: ['m b'],
+      told: mentions('job 1: m a'),
+    });
+  });
+
+  test.each([
+    ['gzp a.txt', ['gzip', ':::', 'a.txt'], 'gzip a.txt'],
+    ['gzip a.tx', ['gzip', ':::', 'a.txt'], 'gzip a.txt'],
+    ['cwebp a.webp', ['cwebp -o {.}.webp', ':::', 'a.png'], 'cwebp -o a.webp'],
+    ["m 'x y'", ['m --fast {2}', ':::', 'unused', ':::', 'x y'], "m --fast 'x y'"],
+  ])('after the command %s was corrected', async (failed, words, command) => {
+    expect(await resume(logOf([1, 127, failed]), words)).toEqual({
+      commands: [command],
+      told: mentions(`the failed job 1: ${failed}`),
+    });
+  });
+
+  test('after a mistake in the command was undone', async () => {
+    const log = logOf([1, 0, 'echo a'], [1, 127, 'ecko a']);
+    expect(await resume(log, ['echo', ':::', 'a', 'b'])).toEqual({
+      commands: ['echo b'],
+      told: mentions('the failed job 1: ecko a'),
+    });
+  });
+
+  test('with values that are grouped differently', async () => {
+    const log = logOf([1, 1, 'm a'], [2, 1, 'm b']);
+    expect(await resume(log, ['m', ':::', 'a', 'b'], { grouping: { rows: 2 } })).toEqual({
+      commands: ['m a b'],
+      told: [],
+    });
+  });
+
+  test('after a run with a corrected command was interrupted', async () => {
+    const log = logOf([1, 127, 'gzp a'], [2, 127, 'gzp b'], [1, 0, 'gzip a']);
+    expect(await resume(log, ['gzip', ':::', 'a', 'b'])).toMatchObject({
+      commands: ['gzip b'],
+      error: undefined,
+    });
+  });
+
+  test('with failed jobs in each form that a log may have', async () => {
+    const log = logOf([1, 1, `m ''"'"'a'`], [2, 1, "m 'b c'"], [3, 1, "m 'd\0e'"]);
+    expect(await resume(log, ['m', ':::', 'd\ne', "'a", 'b\nc'], { delimiter: '\0' })).toEqual({
+      commands: ["m 'd\ne'", `m "'"'a'`, "m 'b\nc'"],
+      told: [],
+    });
+  });
+});
+
+test('a run that waits for its first value can be aborted', async () => {
+  pipeAsStdin();
+  const stop = new AbortController();
+  const run = resume(logOf([1, 1, 'm a']), ['m'], { signal: stop.signal, isDryRun: false });
+  stop.abort();
+  expect((await run).error).toContain('aborted');
+});

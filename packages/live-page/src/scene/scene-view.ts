@@ -1,0 +1,82 @@
+import type { PoolProcess } from '@rserpool/virtual-network';
+import { counted, elementDetail } from '../events.ts';
+import { isMidTile } from '../pictures.ts';
+import type { ComponentView, PoolView, Verb } from '../view.ts';
+import { elementNames, idOf, kindOf, registrarNames, titleOf, userNames } from './cast.ts';
+import type { Scene } from './scene.ts';
+import type { WorldLog } from './world-log.ts';
+
+/** Sessions with which an element looks full. */
+const fullSessions = 6;
+
+export function viewOf(scene: Scene): PoolView {
+  const { parts, pictures, missingPoints, moved, longestPauseMs } = scene.totals;
+  const midTileIds = userNames
+    .filter((name) => scene.process(name)?.node.suspended === false) // a user that hangs would not move its tiles
+    .flatMap((name) => scene.pictures.get(name)?.tiles ?? [])
+    .filter(({ share, elementId, painterId }) => isMidTile(share) && elementId === painterId)
+    .map(({ painterId }) => painterId);
+  return {
+    nowMs: scene.nowMs,
+    components: [...registrarNames, ...elementNames, ...userNames].map((name) => {
+      const named = { name, title: titleOf(name), kind: kindOf(name) };
+      const tiles = scene.pictures.get(name)?.tiles ?? [];
+      const elementIds = tiles.map(({ elementId }) => elementId);
+      const component = componentOf(named, scene.process(name), scene.log, elementIds);
+      return named.kind === 'element'
+        ? { ...component, isMidTile: midTileIds.includes(idOf(name)) }
+        : component;
+    }),
+    notes: scene.log.notes,
+    totals: [
+      ['parts', String(parts)],
+      ['pictures', String(pictures)],
+      ['points lost', String(missingPoints)],
+      ['sessions moved', String(moved)],
+      ['longest pause', `${longestPauseMs} ms`],
+    ],
+  };
+}
+
+/**
+ * @param process undefined if it is off
+ * @param elementIds of a user's sessions; undefined for those that have no element at the moment
+ */
+export function componentOf(
+  named: Pick<ComponentView, 'name' | 'title' | 'kind'>,
+  process: PoolProcess | undefined,
+  log: WorldLog,
+  elementIds: readonly (number | undefined)[],
+): ComponentView {
+  if (process === undefined) return { ...named, detail: 'off', state: 'off', verbs: ['start'] };
+  if (process.node.suspended)
+    return { ...named, detail: 'hangs', state: 'hangs', verbs: ['kill', 'unplug', 'wake'] };
+  const verbs: readonly Verb[] = ['kill', 'unplug', 'hang'];
+  const component = { ...named, state: 'works', verbs } as const;
+  if (process.kind === 'registrar') {
+    const { handlespace, id } = process.engine;
+    const detail = `knows ${handlespace.elementCount}, home of ${handlespace.ownedCount(id)}`;
+    return { ...component, detail };
+  }
+  if (process.kind === 'element') {
+    const count = process.service.sessionCount;
+    // By its address, since an element learns the registrar's identifier only with the first keep-alive.
+    const [address] = process.engine.state.home?.addresses ?? [];
+    const home = address === undefined ? undefined : process.world.nameOf(address);
+    const isHomeThere = home !== undefined && process.world.process(home) !== undefined;
+    return {
+      ...component,
+      detail: process.engine.acceptsSessions ? elementDetail(count, home) : 'has left the pool',
+      load: Math.min(count / fullSessions, 1),
+      verbs: [...verbs, 'drain'],
+      ...(isHomeThere && { home }),
+    };
+  }
+  const sessions: Record<string, number> = {};
+  for (const elementId of elementIds) {
+    const element = log.elementName(elementId);
+    if (element !== undefined) sessions[element] = (sessions[element] ?? 0) + 1;
+  }
+  const count = Object.values(sessions).reduce((sum, some) => sum + some, 0);
+  return { ...component, detail: counted(count, 'session'), sessions };
+}

@@ -1,0 +1,33 @@
+// `@rserpool/pool-engine/internal`: the parts of sessions on which the RPC engine builds its own.
+export { runInContext } from './port/execution-context.ts';
+export type { ExecutionContext } from './port/execution-context.ts';
+export { ChangeBudget } from './session/cookies/change-budget.ts';
+export { ControlChannel } from './session/control-channel.ts';
+export { failureOfConnection, failureToConnect, refusal } from './session/search/element-failure.ts';
+export type { ElementFailure } from './session/search/element-failure.ts';
+export {
+  concatenate,
+  decodeHeader,
+  isChangeOf,
+  join,
+  joinedHeaderBytes,
+  nameOf,
+  partsOf,
+} from './session/cookies/sealed-cookie-format.ts';
+export type { ServedSessionHandler } from './session/plain/served-session.ts';
+export {
+  isRejection,
+  isWantedElement,
+  logWrongPool,
+  noticeMessage,
+  noticesOf,
+} from './session/session-notices.ts';
+export { bulkBytes } from './session/silence-watchdog.ts';
+export { BusyMap } from './structures/busy-map.ts';
+export type { BusyValues } from './structures/busy-map.ts';
+export { allocate, borrowUtf8, decodeUtf8, encodeUtf8 } from './structures/small-bytes.ts';
+export { CommitSessionEngine } from './session/commits/commit-session-engine.ts';
+export { resealedCookie } from './session/cookies/resealed-cookie.ts';
+export type { CommitSessionOptions, SavedSession } from './session/commits/commit-session-engine.ts';
+export { ServedCommitSession } from './session/commits/served-commit-session.ts';
+export type { CommitParts, ServedCommitHandler } from './session/commits/served-commit-session.ts';

@@ -1,0 +1,520 @@
+import type { FailoverReason } from '@rserpool/pool-engine';
+import { serverName } from '@rserpool/wire';
+import { callFailures } from '../call-failures.ts';
+import type { CallFailure } from '../call-failures.ts';
+import { renewalOf, sealMethod, streamWindow } from '../call-messages.ts';
+import type { Answer, CallHead, CallStatus, Departure, Received } from '../call-messages.ts';
+import { ItemChecksum, checksumAlgorithmOf } from '../item-checksum.ts';
+import type { ChecksumAlgorithm } from '../item-checksum.ts';
+import type { EncodedValue } from '../values.ts';
+import type { CallObserver, CallOrder, CallOutcome, CallPosition, PageOrder } from './call-order.ts';
+import { clientFailure, maxLosses } from './client-failures.ts';
+import type { ClientFailureCode } from './client-failures.ts';
+import type { ClientParts } from './client-parts.ts';
+import { HeldJournal } from './held-journal.ts';
+import type { Dispatch, LinkedSession, ServerLink } from './server-link.ts';
+import { ServerLosses } from './server-losses.ts';
+import type { LossCounts } from './server-losses.ts';
+import type { KeyOrder } from './token-keys.ts';
+import { UploadSender } from './upload-sender.ts';
+
+/** What a call on its way costs beside its input. */
+const callBytes = 512;
+
+const noStatus: CallStatus = { holdsTimeout: false };
+
+/** What a call needs of its session. */
+export interface CallOwner extends LinkedSession {
+  readonly client: Pick<ClientParts, 'options' | 'lossWarnings'>;
+  /** Ends one of its calls, unless that has ended. */
+  end(call: PendingCall, outcome: CallOutcome): void;
+  /** The call is a stream, which takes no room from calls. */
+  exempt(call: PendingCall): void;
+  /** Keeps the journal of a call without a state for the same call, which may come at once. */
+  shelve(call: PendingCall): void;
+}
+
+/**
+ * A call at its client.
+ *
+ *     queued ⇄ sent → streaming       a lost server puts it back to `queued`; any phase can end in `ended`
+ *
+ * It has a link exactly while it is `sent` or `streaming`. Only its session moves it between `queued`, `sent` and `ended`.
+ */
+export class PendingCall {
+  readonly id: number;
+  readonly session: CallOwner;
+  readonly observer: CallObserver;
+  readonly order: CallOrder;
+  /** Defined while it has steps and is unfinished. Its session sets it. */
+  journal: HeldJournal | undefined;
+  /** Its steps have come to their end, so another try would begin them anew. */
+  isFinished = false;
+  /** It had steps when its application was told that it failed. So it must stay unfinished, or the same call would pay again. */
+  mustNotFinish = false;
+  sentAtMs = 0;
+  openCallsAtSend = 0;
+  isAwaited = false;
+  #phase: 'queued' | 'sent' | 'streaming' | 'ended' = 'queued';
+  #link: ServerLink | undefined;
+  #isSave: boolean;
+  #isCancelled = false;
+  /** Its server has said so. */
+  #isCancelSeen = false;
+  /** Defined if it was cancelled only in that its reader has left. */
+  #departure: Departure | undefined;
+  #deadlineMs: number;
+  /** Its share of what its session may have on the way; 0 without a link, and for a stream. */
+  #weightBytes = 0;
+
+  // What makes its idempotency key. None of it changes once a server may have begun the call.
+  readonly #firstId: number | undefined;
+  #key: string | undefined;
+  #keyOrder: KeyOrder | undefined;
+
+  /** Servers that got it, without those that have said that they did not do it. */
+  #attempts = 0;
+  /** Servers in a row that were lost while it was a suspect. It counts only without `maxDeliveryAttempts`. */
+  #suspectedLosses = 0;
+  /** Undefined until a server is lost, or a hook retries the call. */
+  #serverLosses: ServerLosses | undefined;
+  /** Up to this time, `#serverLosses` knows how long the call was carried. */
+  #carriedUntilMs = 0;
+  /** Items, and segments of the journal or checkpoints, from the present server. */
+  #itemsHere = 0;
+  #recordsHere = 0;
+  #algorithm: ChecksumAlgorithm = 'bytes';
+
+  // What the next server needs to continue it.
+  #items: ItemChecksum | undefined;
+  #resume: string | undefined;
+
+  /** Items that the application has taken, and the last such number that the server was told. */
+  #taken = 0;
+  #takenTold = 0;
+  /** The server waits to hear that this many are taken. */
+  #takenAwaited = 0;
+  /** While the server loads the journal: the segments that it has been sent. */
+  #segmentsSent: number | undefined;
+  /** The present server has begun the journal, or has asked for it. */
+  #isJournalOpen = false;
+  /** Segments that the page is known to hold. Infinity if this client is the holder. */
+  #segmentsAtPage = Infinity;
+  #paced: Answer['paced'];
+  #status = noStatus;
+  readonly #upload: UploadSender | undefined;
+
+  /** @param repeats an earlier try of the same call, whose key and progress this one takes over */
+  constructor(
+    id: number,
+    session: CallOwner,
+    order: CallOrder,
+    observer: CallObserver,
+    repeats?: PendingCall,
+  ) {
+    this.id = id;
+    this.session = session;
+    this.observer = observer;
+    this.order = order;
+    this.#isSave = order.isSave === true;
+    this.#key = order.key;
+    this.#deadlineMs = order.deadlineMs ?? Infinity;
+    if (order.upload !== undefined) this.#upload = new UploadSender();
+    if (order.page !== undefined) this.#continueFor(order.page);
+    if (repeats === undefined) return;
+    this.#firstId = repeats.#firstId ?? repeats.id;
+    this.#key = repeats.#key;
+    this.#keyOrder = repeats.#keyOrder;
+    // An overlapping try that is still queued will be sent too. Only one may be the first attempt, or a `once` method would run twice.
+    this.#attempts = repeats.#attempts + Number(repeats.#phase === 'queued');
+    if (order.countsEarlierTry === true) this.#attempts++;
+    this.#serverLosses = repeats.#serverLosses ??= new ServerLosses();
+    this.#items = repeats.#items;
+    this.#resume = repeats.#resume;
+    this.#taken = repeats.#taken;
+    this.journal = repeats.journal;
+  }
+
+  get phase(): 'queued' | 'sent' | 'streaming' | 'ended' {
+    return this.#phase;
+  }
+
+  /** As servers get it. */
+  get method(): string {
+    return this.#isSave ? sealMethod : this.order.method;
+  }
+
+  get isSave(): boolean {
+    return this.#isSave;
+  }
+
+  /** What it asks for as a save. */
+  get renewal(): ReturnType<typeof renewalOf> {
+    return this.#isSave ? renewalOf(this.order.input) : undefined;
+  }
+
+  get isCancelled(): boolean {
+    return this.#isCancelled;
+  }
+
+  get isByName(): boolean {
+    return this.order.isByName === true;
+  }
+
+  get position(): CallPosition {
+    return {
+      attempts: this.#attempts,
+      items: this.#items?.count ?? 0,
+      checksum: this.#items?.text,
+      resume: this.#resume,
+    };
+  }
+
+  get key(): string | undefined {
+    return this.#key;
+  }
+
+  get attempts(): number {
+    return this.#attempts;
+  }
+
+  get losses(): number {
+    return this.#maxDeliveryAttempts === undefined ? this.#suspectedLosses : (this.lossCounts?.recent ?? 0);
+  }
+
+  get lossCounts(): LossCounts | undefined {
+    this.#countCarriedTime();
+    return this.#serverLosses;
+  }
+
+  /** It has lost a server, and `maxDeliveryAttempts` applies. The next loss must be known to be its own, or else not count against it. */
+  get isOnProbation(): boolean {
+    return this.#maxDeliveryAttempts !== undefined && this.losses > 0;
+  }
+
+  /** How many more servers the call may cost, with all of its tries. */
+  get attemptsLeft(): number {
+    return (this.#maxDeliveryAttempts ?? Infinity) - this.losses;
+  }
+
+  get hasNoAttemptsLeft(): boolean {
+    return this.losses >= (this.#maxDeliveryAttempts ?? maxLosses);
+  }
+
+  get weightBytes(): number {
+    return this.#weightBytes;
+  }
+
+  /** It has got on at the present server, so it is not what kills servers. One segment may be at its very start. */
+  get hasProgressed(): boolean {
+    return this.#itemsHere > 0 || this.#recordsHere > 1;
+  }
+
+  /** An answer is on its way that may move its session's history. */
+  get movesHistory(): boolean {
+    const isLeaving = this.#isCancelled && !this.#isCancelSeen && this.#key !== undefined;
+    return this.#phase === 'sent' || (this.#phase === 'streaming' && isLeaving);
+  }
+
+  /** Whether the stream waits for its reader, and has changes to commit. */
+  get paced(): Answer['paced'] {
+    return this.#paced;
+  }
+
+  /** What the present server has last said that the call is waiting for. */
+  get status(): CallStatus {
+    return this.#status;
+  }
+
+  /** The application has asked for an item that has not come. */
+  get awaitsItem(): boolean {
+    return this.#taken >= (this.#items?.count ?? 0);
+  }
+
+  get wantsPart(): boolean {
+    return this.#link !== undefined && !this.#isCancelled && this.#upload?.wantsPart === true;
+  }
+
+  /** The application reads it as a stream, which may take as long as it likes. */
+  expectStream(): void {
+    if (this.order.isDeadlineExplicit !== true && this.#deadlineMs < Infinity) {
+      this.#deadlineMs = Infinity;
+      // The call has left with its deadline, and may be waiting in the server's queue.
+      if (this.#phase === 'sent') this.#link?.send({ type: 'take', id: this.id, taken: this.#takenTold });
+    }
+    this.session.exempt(this);
+  }
+
+  /** The application is through with this many items, and asks for the next one. */
+  giveCredit(taken: number): void {
+    this.#taken = taken;
+    const isAwaited = this.#paced !== undefined || this.#takenTold < this.#takenAwaited;
+    if (taken - this.#takenTold < (isAwaited ? 1 : streamWindow / 2)) return;
+    this.#takenTold = taken;
+    this.#link?.send({ type: 'take', id: this.id, taken });
+  }
+
+  /**
+   * Nobody waits for it any more. It ends when it is known whether this was in time: a handler that runs already is told, and decides.
+   * @param asked if its reader leaves: the items that it has asked for. A stream with steps then ends there, if need be at another server,
+   * unless it is cancelled again.
+   * @param reason a timeout counts against the server, and shows in its metrics
+   */
+  cancel(asked?: number, reason: 'cancelled' | 'timeout' = 'cancelled'): void {
+    if (this.#isCancelled && (asked !== undefined || !this.#endsAtDeparture)) return;
+    const received = this.#items?.count ?? 0;
+    this.#isCancelled = true;
+    this.mustNotFinish = this.journal !== undefined && asked === undefined;
+    this.#departure = asked === undefined ? undefined : { items: Math.min(asked, received) };
+    if (this.mustNotFinish) this.session.shelve(this);
+    const timedOut = reason === 'timeout' || undefined;
+    this.#link?.send({ type: 'cancel', id: this.id, departure: this.#departure, timedOut });
+    if (this.#link === undefined && !this.#endsAtDeparture) this.fail(callFailures.withdrawn);
+  }
+
+  /** The page holds this many segments of the journal. */
+  confirm(segments: number): void {
+    this.#segmentsAtPage = segments;
+    if (this.#segmentsSent === undefined && this.#isJournalOpen) this.#sendHeld();
+  }
+
+  /** Adds to an upload, or ends it. */
+  addPart(part: IteratorResult<EncodedValue, unknown>): void {
+    if (this.#isCancelled) return;
+    this.#upload?.add(part);
+    this.#sendParts();
+  }
+
+  onPull(taken: number): void {
+    this.#upload?.onCredit(taken);
+    this.pump();
+  }
+
+  /** Goes on with a journal or an upload, as far as the server has given credit and the connection has room. */
+  pump(): void {
+    this.#sendSegments();
+    if (this.#upload === undefined || this.#link === undefined || this.#isCancelled) return;
+    this.#sendParts();
+    this.observer.onPull?.();
+  }
+
+  // The rest is for its session.
+
+  /** No server has a method 'save', so the call saves the session. */
+  becomeSave(): void {
+    this.#isSave = true;
+  }
+
+  setKey(key: string): void {
+    this.#key = key;
+  }
+
+  /** @returns the share that it has given up */
+  dropWeight(): number {
+    const weightBytes = this.#weightBytes;
+    this.#weightBytes = 0;
+    return weightBytes;
+  }
+
+  /** queued → sent. @throws TransportError message-size */
+  send({ link, session, wantsWhole, mayMove, keyOrder, nowMs }: Dispatch): void {
+    const { input, meta, isDeadlineExplicit, upload, page } = this.order;
+    const hasDeadline = this.#deadlineMs < Number.MAX_SAFE_INTEGER;
+    // A call that a server may have begun keeps the key that it had there.
+    this.#keyOrder ??= this.#key === undefined ? 'kept' : keyOrder;
+    const head: CallHead = {
+      type: 'call',
+      id: this.id,
+      method: this.method,
+      attempt: this.#attempts + 1,
+      received: this.#items?.count ?? 0,
+      taken: this.#taken,
+      meta,
+      session,
+      checksum: this.#items?.text,
+      key: this.#key,
+      repeats: this.#firstId,
+      sorted: this.#keyOrder === 'sorted' || undefined,
+      resume: this.#resume,
+      at: hasDeadline ? Math.floor(nowMs) : undefined,
+      left: hasDeadline ? Math.max(0, Math.ceil(this.#deadlineMs - nowMs)) : undefined,
+      firm: isDeadlineExplicit === true || undefined,
+      whole: wantsWhole || undefined,
+      upload,
+      journal: this.journal && true,
+      departure: this.#departure,
+      page: page?.routing,
+      interrupted: page?.isInterrupted,
+      ownerKey: page?.ownerKey,
+      mayMove: (mayMove && this.#attempts > 0) || undefined,
+    };
+    link.sendCall(head, input, this, nowMs);
+    this.#algorithm = checksumAlgorithmOf(head);
+    this.#items &&= new ItemChecksum(this.#algorithm, head.received, head.checksum);
+    this.#phase = 'sent';
+    this.#link = link;
+    this.#attempts++;
+    this.#takenTold = head.taken;
+    this.#itemsHere = this.#recordsHere = 0;
+    this.#weightBytes = callBytes + (input?.length ?? 0);
+  }
+
+  /** Its server's answers no longer count. */
+  detach(phase: 'queued' | 'ended'): void {
+    this.#countCarriedTime();
+    this.#link?.forgetCall(this.id);
+    this.#link = this.#segmentsSent = undefined;
+    this.#isJournalOpen = false;
+    this.#phase = phase;
+    if (phase === 'queued') this.#onStatus(noStatus);
+  }
+
+  /** Sees each answer first. */
+  onAnswer({ resume }: Answer): void {
+    this.#resume = resume ?? this.#resume;
+  }
+
+  onJournal({ head: { opens, awaits, awaitsAll, idleAt, delayed }, encoded }: Received<Answer>): void {
+    const { journal } = this;
+    if (journal === undefined) return;
+    if (this.order.isDeadlineExplicit !== true) this.#deadlineMs = Infinity;
+    this.#isJournalOpen = true;
+    journal.method = this.method;
+    if (opens === 'new' && this.order.page !== undefined) this.#segmentsAtPage = 0;
+    if (opens === 'held') this.#segmentsSent = 0;
+    if (encoded !== undefined) {
+      if (!journal.add(encoded)) this.#link?.abort('misbehaved');
+      else if (++this.#recordsHere > 1) this.#suspectedLosses = 0;
+      this.#serverLosses?.onJournalEntry();
+    }
+    if ((encoded ?? opens) !== undefined) this.observer.onJournal?.(opens);
+    this.#sendSegments();
+    if (delayed === true) this.observer.onStepDelayed?.();
+    if (awaits === undefined) return;
+    this.#takenAwaited = Math.max(this.#takenAwaited, awaits);
+    this.giveCredit(this.#taken);
+    this.#sendHeld();
+    if (awaitsAll === true && this.#segmentsAtPage < journal.segments.length)
+      this.observer.onAwaitsPage?.(idleAt === this.#segmentsAtPage);
+  }
+
+  /** Takes an answer that does not end the call. */
+  onProgress({ head, value, encoded }: Received<Answer>): void {
+    if (head.type === 'progress') {
+      if (head.status !== undefined) this.#onStatus(head.status);
+      if (head.commit === 'checkpoint') this.#onCheckpoint();
+      if (head.commit !== undefined) this.#link?.send({ type: 'ack', id: this.id });
+      if (head.commit !== undefined) this.observer.onCommit?.();
+      this.#isCancelSeen ||= head.cancelled === true;
+      if (head.cancelled === true) this.session.pump();
+      return;
+    }
+    const wasStreaming = this.#phase === 'streaming';
+    this.#phase = 'streaming';
+    if (head.type === 'item' && !this.#isCancelled) {
+      this.#itemsHere++;
+      this.#suspectedLosses = 0;
+      this.#paced = head.paced;
+      (this.#items ??= new ItemChecksum(this.#algorithm)).add(encoded);
+      this.observer.onItem?.(value);
+      this.giveCredit(this.#taken); // the application may have asked ahead
+    } else if (head.type === 'stream' && !wasStreaming) this.observer.onStream?.();
+    if (!wasStreaming) this.session.exempt(this);
+  }
+
+  /** Its server has failed, perhaps through this call. @param isSuspect it is the oldest call of its session without progress there */
+  onServerFailed(link: ServerLink, isSuspect: boolean): void {
+    this.#countCarriedTime();
+    const losses = (this.#serverLosses ??= new ServerLosses());
+    this.#carriedUntilMs = link.heardAtMs;
+    if (isSuspect) this.#suspectedLosses++;
+    losses.onLoss(serverName(link.element.elementId, link.welcome?.hostName));
+    if (losses.deservesWarning(this.#maxDeliveryAttempts))
+      this.session.client.lossWarnings.warn(link, this.method || 'save', losses);
+  }
+
+  /** The last server that got it says that nothing has come of it there. */
+  onNotDone(): void {
+    if (--this.#attempts === 0 && this.#firstId === undefined) this.#keyOrder = undefined;
+  }
+
+  /** It has been detached from a server that is lost. It fails unless the next one can get it. */
+  onLost(reason: FailoverReason): void {
+    this.observer.onLost?.(reason);
+    if (this.#isCancelled && !this.#endsAtDeparture) this.fail(callFailures.withdrawn);
+    else if (this.hasNoAttemptsLeft) this.fail(callFailures.gaveUp);
+    else if (this.#upload?.rewind() === false) this.fail(callFailures.uploadLost);
+  }
+
+  /** A server that got the call and did not answer may have done what is outside of the state. */
+  fail(why: CallFailure | ClientFailureCode, isRead = false): void {
+    const failure = typeof why === 'string' ? clientFailure(why, this.order.method) : why;
+    const isUnknown = this.#attempts > 0 ? undefined : false;
+    this.session.end(this, { failure, done: failure.done === 'yes' || isUnknown, isRead });
+  }
+
+  get #maxDeliveryAttempts(): number | undefined {
+    return this.order.maxDeliveryAttempts ?? this.session.client.options.maxDeliveryAttempts;
+  }
+
+  /** Only a stream, or a call with steps, is meant to last. The time for which a server was silent does not count. */
+  #countCarriedTime(): void {
+    if (this.#serverLosses === undefined || this.#link === undefined) return;
+    if (this.#phase !== 'streaming' && !this.hasProgressed) return;
+    const { heardAtMs } = this.#link;
+    this.#serverLosses.onCarried(Math.max(0, heardAtMs - Math.max(this.sentAtMs, this.#carriedUntilMs)));
+    this.#carriedUntilMs = heardAtMs;
+  }
+
+  get #endsAtDeparture(): boolean {
+    return this.#departure !== undefined && this.journal !== undefined;
+  }
+
+  #onStatus(status: CallStatus): void {
+    const wasHeld = this.#status.holdsTimeout;
+    this.#status = status;
+    if (status.holdsTimeout !== wasHeld) this.observer.onTimeoutHold?.(status.holdsTimeout);
+  }
+
+  #sendSegments(): void {
+    while (this.#segmentsSent !== undefined && this.#link?.hasRoomFor(this) === true) {
+      const segments = this.#segmentsSent;
+      const next = this.journal?.segments[segments];
+      this.#segmentsSent = next && segments + 1;
+      if (next === undefined) this.#sendHeld();
+      else this.#link.send({ type: 'segment', id: this.id }, next);
+    }
+  }
+
+  #sendHeld(): void {
+    const segments = Math.min(this.journal?.segments.length ?? 0, this.#segmentsAtPage);
+    this.#link?.send({ type: 'held', id: this.id, segments });
+  }
+
+  #continueFor({ position, losses, journal, hasLeft }: PageOrder): void {
+    const { attempts, items, checksum, resume } = position;
+    this.journal = journal && new HeldJournal(journal);
+    this.#serverLosses = losses && new ServerLosses(losses);
+    this.#segmentsAtPage = journal?.length ?? 0;
+    this.#isCancelled = hasLeft;
+    this.#departure = hasLeft ? { items } : undefined;
+    this.#attempts = attempts;
+    this.#items = items > 0 ? new ItemChecksum('bytes', items, checksum) : undefined;
+    this.#taken = items;
+    this.#resume = resume;
+  }
+
+  /** A server of 0.8.0 has committed what the call has changed so far. */
+  #onCheckpoint(): void {
+    this.#recordsHere++;
+    this.#paced &&= 'unchanged';
+    if (this.hasProgressed) this.#suspectedLosses = 0;
+  }
+
+  #sendParts(): void {
+    while (this.#upload?.hasNext === true && this.#link?.hasRoomFor(this) === true) {
+      const { type, value } = this.#upload.next();
+      this.#link.send({ type, id: this.id }, value);
+    }
+  }
+}

@@ -1,0 +1,249 @@
+import { redactCredentials } from '@rserpool/pool-engine';
+import type { Message, ServedSession, Timer } from '@rserpool/pool-engine';
+import { BusyMap, runInContext } from '@rserpool/pool-engine/internal';
+import type { ServedSessionHandler } from '@rserpool/pool-engine/internal';
+import { BulkReader } from '../bulk-messages.ts';
+import { callFailures } from '../call-failures.ts';
+import type { CallFailure } from '../call-failures.ts';
+import { callVersion, headHeapBytesOf, probeId, readRequest, sealMethod } from '../call-messages.ts';
+import type { CallHead, CallRequest, Hello, Open, Received } from '../call-messages.ts';
+import { CallInput } from './call-input.ts';
+import { ClientLink } from './client-link.ts';
+import { HostedSession } from './hosted-session.ts';
+import { IncomingCall } from './incoming-call.ts';
+import { openState } from './opened-state.ts';
+import type { OpenedState } from './opened-state.ts';
+import { OutdatedClient } from './outdated-client.ts';
+import type { CallServerOptions } from './server-options.ts';
+
+/** How long a server that leaves waits for its client to close. The client may first have its idle sessions sealed with a new key. */
+const lingerMs = 2_000;
+
+/** The server's side of one connection: it greets the client, and hands its requests to sessions and calls. */
+export class CallServer implements ServedSessionHandler {
+  readonly #connection: ServedSession;
+  readonly #options: CallServerOptions;
+  readonly #requests = new BulkReader(readRequest);
+  /** Undefined until `hello`. */
+  #link: ClientLink | undefined;
+  /** Under `undefined`: the calls that name no session. That one goes only when the server leaves. */
+  readonly #sessions = new BusyMap<number | undefined, HostedSession>();
+  /** Defined if the client speaks only an earlier version of the format. None of its calls runs here. */
+  #outdated: OutdatedClient | undefined;
+  #isLeaving = false;
+  readonly #timers: Timer[] = [];
+
+  constructor(connection: ServedSession, options: CallServerOptions) {
+    this.#connection = connection;
+    this.#options = options;
+  }
+
+  onState(): void {
+    // Cookies come with `open`.
+  }
+
+  onStateRefused(): void {
+    // The connection has plain cookies, and refuses none.
+  }
+
+  onMessage(message: Message): void {
+    const request = this.#requests.read(message);
+    if (request === 'incomplete') return;
+    if (request === undefined) {
+      this.#options.host.log('warn', 'not a call', {
+        text: "a client has sent a plain message, but this pool serves RPC. Use 'connect' from 'rserpool/rpc' instead of 'openSession'.",
+        peer: this.#connection.remote,
+        bytes: message.data.length,
+      });
+      this.#connection.reject();
+    } else if (this.#link !== undefined) this.#take(this.#link, request, message);
+    else if (request.head.type === 'hello') this.#welcome(request.head); // all else was meant for the last server
+  }
+
+  onWritable(): void {
+    this.#link?.onWritable();
+  }
+
+  onDown(): void {
+    this.#link?.abandonWaiting();
+    for (const session of this.#sessions.values()) session.drop(this.#isLeaving);
+    this.#link?.onDown();
+    for (const timer of this.#timers) timer.cancel();
+  }
+
+  /**
+   * Ends the calls that run, and leaves everything else to the next server.
+   * @param streamsMs streams that take longer continue there
+   */
+  leave(streamsMs = 0): void {
+    const leaveAll = (cutsStreams: boolean): void => {
+      for (const session of this.#sessions.values()) session.leave(cutsStreams);
+    };
+    if (this.#link === undefined) this.#connection.reject();
+    else if (!this.#isLeaving) this.#link.send({ type: 'leaving' });
+    this.#isLeaving = true;
+    if (streamsMs > 0 && streamsMs < Infinity)
+      this.#timers.push(this.#options.host.setTimer(streamsMs, () => leaveAll(true)));
+    leaveAll(streamsMs === 0);
+  }
+
+  /** The keys of `sealing` have changed. The client brings those of its sessions that are idle. */
+  onNewKeys(): void {
+    this.#introduce();
+    for (const session of this.#sessions.values()) session.sealAgain();
+  }
+
+  #introduce(): void {
+    const { service, sealing, invitesComparison: compare } = this.#options;
+    const { methods = [], hidesSave } = service;
+    const keys = sealing?.keys.map(({ fingerprint }) => fingerprint) ?? [];
+    const hasOnce = service.once.size > 0 || undefined;
+    if (this.#outdated?.version === 1) return; // it knows no `welcome`
+    this.#link?.send({
+      type: 'welcome',
+      version: this.#outdated?.version ?? callVersion,
+      methods,
+      keys,
+      hostName: this.#options.hostName,
+      hidesSave,
+      hasOnce,
+      hasOwners: service.hasOwners === true || undefined,
+      compare,
+    });
+  }
+
+  #take(link: ClientLink, request: Received<CallRequest>, message: Message): void {
+    const { head, cookie } = request;
+    if (head.type === 'call' && head.id === probeId) return;
+    if (this.#outdated !== undefined) this.#outdated.refuse(head);
+    else if (head.type === 'call')
+      this.#accept(link, request as Received<CallHead>, headHeapBytesOf(message, head));
+    else if (head.type === 'open') this.#open(link, head, cookie);
+    else if (head.type === 'release') for (const id of head.sessions) this.#sessions.get(id)?.drop();
+    else if (head.type === 'take') link.callOf(head.id)?.onTake(head.taken);
+    else if (head.type === 'ack') link.callOf(head.id)?.onAck();
+    else if (head.type === 'cancel') link.callOf(head.id)?.cancel(head.departure, head.timedOut === true);
+    else if (head.type === 'segment') link.callOf(head.id)?.journal?.onSegment(request.encoded);
+    else if (head.type === 'held') link.callOf(head.id)?.journal?.onHeld(head.segments);
+    else if (head.type !== 'hello') link.callOf(head.id)?.onPart(request, head.type === 'end');
+  }
+
+  #welcome(hello: Hello): void {
+    this.#link = new ClientLink(this.#connection, this.#options, hello);
+    if ((hello.version ?? 1) < callVersion) this.#outdated = new OutdatedClient(this.#link, hello);
+    this.#introduce();
+    this.#host(this.#link, undefined);
+  }
+
+  #open(link: ClientLink, open: Open, cookie: Uint8Array | undefined): void {
+    if (this.#sessions.has(open.session)) return; // no honest caller does that
+    const refusal = this.#isLeaving ? 'moved' : this.#options.scheduler.makeRoom() ? undefined : 'overloaded';
+    const opened = refusal ?? this.#restore(link, open, cookie);
+    if (typeof opened === 'string') link.send({ type: 'away', id: open.session, reason: opened, begun: [] });
+  }
+
+  /** @returns the session, or why its state is refused */
+  #restore(link: ClientLink, open: Open, cookie: Uint8Array | undefined): HostedSession | string {
+    const { host, service, requestContext, meter } = this.#options;
+    const { newState } = service;
+    if (newState === undefined) return cookie === undefined ? this.#host(link, open.session) : 'no-state';
+    try {
+      const state = runInContext(requestContext?.(), () => openState(this.#options, newState, open, cookie));
+      if (typeof state !== 'string') {
+        if (cookie !== undefined) meter?.onResume();
+        return this.#host(link, open.session, state);
+      }
+      meter?.onStateRefused(state);
+      if (state !== 'expired')
+        host.log('warn', 'state cookie refused', {
+          text: `a client's state was not restored (${state}); check that all servers have the same state keys`,
+          peer: this.#connection.remote,
+          reason: state,
+        });
+      return state;
+    } catch (thrown) {
+      if (cookie !== undefined) meter?.onStateRefused('unusable');
+      host.log('error', 'no state made', { text: redactCredentials(String(thrown)) });
+      return String(thrown);
+    }
+  }
+
+  #host(link: ClientLink, id: number | undefined, state?: OpenedState): HostedSession {
+    const { host, scheduler } = this.#options;
+    const session = new HostedSession(link, id, state, () => {
+      this.#sessions.delete(id);
+      scheduler.removeSession(session);
+      // A rejection says that nothing has begun of what may still be on its way.
+      if (this.#sessions.size === 0)
+        this.#timers.push(host.setTimer(lingerMs, () => this.#connection.reject()));
+    });
+    this.#sessions.set(id, session);
+    if (id !== undefined) scheduler.addSession(session);
+    return session;
+  }
+
+  #accept(link: ClientLink, request: Received<CallHead>, headHeapBytes: number): void {
+    const { head } = request;
+    const { id } = head;
+    if (link.callOf(id) !== undefined) return;
+    if (this.#isLeaving && head.session === undefined) {
+      link.send({ type: 'away', id, reason: 'moved', begun: [] });
+      return;
+    }
+    const session = this.#sessions.get(head.session);
+    if (session === undefined) return; // it has been sent away, and takes its calls along
+    const refusal = this.#refusalOf(head, session, link);
+    const meter = link.meterOf(head.method);
+    meter?.onCall(head.method, head.attempt);
+    if (refusal === undefined) {
+      const { host, scheduler } = this.#options;
+      const input = new CallInput(request, headHeapBytes, host, scheduler.limits.budgets);
+      const call = new IncomingCall(head, input, link, session);
+      session.add(call);
+      if (call.phase === 'waiting' && !input.reserveToWait()) call.shed();
+    } else {
+      meter?.onError(head.method, refusal.code);
+      meter?.onOutcome(head.method, 'declined', undefined);
+      session.answer('error', id, JSON.stringify(refusal));
+    }
+  }
+
+  #refusalOf(
+    { method, attempt, session }: CallHead,
+    { kept }: HostedSession,
+    link: ClientLink,
+  ): CallFailure | undefined {
+    const { service } = this.#options;
+    if (service.newState !== undefined && kept === undefined) {
+      const message =
+        "this pool serves a class, so calls need a session. Open one with 'session()', and call its methods.";
+      return { code: callFailures.needsSession, message };
+    }
+    if (method === sealMethod) {
+      const message =
+        'these servers serve an object, so there is no state to save. Serve a class to use session tokens.';
+      return kept === undefined ? { code: callFailures.noState, message } : undefined;
+    }
+    if (service.newState === undefined && session !== undefined && link.hello.needsState === true) {
+      const message =
+        "this pool serves an object, which all sessions would share. Serve the class instead of an instance, or call without 'session()'.";
+      return { code: callFailures.noState, message };
+    }
+    if (!service.hasMethod(method)) {
+      const hint = method === 'save' && kept !== undefined ? saveHint : " in the server's option 'methods'";
+      return {
+        code: callFailures.unknownMethod,
+        message: `there is no method '${method.slice(0, 200)}'${hint}`,
+      };
+    }
+    if (attempt > 1 && service.once.has(method))
+      return {
+        code: callFailures.perhapsDone,
+        message: `${method}: an earlier attempt may have run, before a failover or a hook's retry. The method is listed in 'once', so it was not run again; check its outcome before you repeat it.`,
+      };
+    return undefined;
+  }
+}
+
+const saveHint =
+  ". A class of this pool defines its own 'save', so use 'saveSession(session)' to get a session token.";

@@ -1,0 +1,466 @@
+import type { Host } from '@rserpool/pool-engine';
+import { encodeUtf8, runInContext } from '@rserpool/pool-engine/internal';
+import type { ExecutionContext } from '@rserpool/pool-engine/internal';
+import { abortedMidway, callFailures, notData, timedOutInQueue } from '../call-failures.ts';
+import type { CallFailure } from '../call-failures.ts';
+import { sealMethod, uploadWindow } from '../call-messages.ts';
+import type { CallHead, CallMeta, CallStatus, Departure, Received } from '../call-messages.ts';
+import type { EncodedValue } from '../values.ts';
+import type { Room } from './call-scheduler.ts';
+import { CallTally, endingOf } from './call-ending.ts';
+import type { CallInput } from './call-input.ts';
+import { CallWork } from './call-work.ts';
+import { graceMs } from './client-link.ts';
+import type { ClientLink, LinkedCall } from './client-link.ts';
+import { encodeFailure, encodeResult } from './encode-reply.ts';
+import type { ResultForm } from './encode-reply.ts';
+import type { CallPhase, HostedCall, HostedSession } from './hosted-session.ts';
+import type { Journal } from './journal.ts';
+import { prepareSave } from './prepare-save.ts';
+import type { RunningCall, ServedCall } from './served-call.ts';
+import type { Continuation } from './stream-position.ts';
+
+/** What a waiting call costs beside its input. */
+const waitingCallBytes = 512;
+
+/**
+ * The server's state machine of a call.
+ *
+ *     waiting → starting → running → streaming       any phase can end in `over`; most calls skip `starting`
+ *
+ * - `waiting`: for its turn in its session, or for room at the server. Its input counts against its connection.
+ * - `starting`: it has room, and waits until the client holds the defaults of a new state. It has no handler yet.
+ * - `running`: its journal arrives, its handler works, and other calls of its session wait.
+ * - `streaming`: it takes the room of a stream instead, and other calls go on beside it.
+ * - `over`: its link has forgotten it, and what its handler still does is ignored. That handler keeps its room for a grace period.
+ */
+export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
+  readonly head: CallHead;
+  readonly #link: ClientLink;
+  readonly #session: HostedSession;
+  readonly #work: CallWork;
+  readonly #input: CallInput;
+  readonly #readAtMs: number;
+  readonly #tally: CallTally;
+  /** Taken on arrival, because a queued call is started by whichever call ends before it. */
+  readonly #context: ExecutionContext | undefined;
+  #phase: CallPhase = 'waiting';
+  #readyAtMs: number;
+  #deadlineMs: number;
+  #room: Room | undefined;
+  #cancelledAtMs = Infinity;
+  #departure: Departure | undefined;
+  /** It counts as refused, whether it then fails or moves. */
+  #isShed = false;
+  /** Its default time is over, and it waits for the client's next word: a call is cancelled, and a stream is taken. */
+  #isParked = false;
+  #awaitsOwner: boolean;
+  #handler: RunningCall | undefined;
+  /** Parts of an upload that have come, and the credit for them. */
+  #parts = 0;
+  #partsAllowed = 0;
+
+  constructor(head: CallHead, input: CallInput, link: ClientLink, session: HostedSession) {
+    this.#awaitsOwner = link.options.service.hasOwners === true;
+    this.head = this.#awaitsOwner ? { ...head, key: head.ownerKey ?? head.key } : head;
+    this.#link = link;
+    this.#session = session;
+    this.#work = new CallWork(this, input.encoded, link, session);
+    this.#input = input;
+    this.#context = link.options.requestContext?.();
+    this.#departure = head.departure;
+    this.#readAtMs = link.options.host.nowMs();
+    this.#readyAtMs = link.sentAtMs(head.at, this.#readAtMs);
+    this.#deadlineMs = this.#readyAtMs + (head.left ?? Infinity);
+    this.#tally = new CallTally(this, link.meterOf(head.method));
+    link.addCall(this, this.#sizeBytes);
+  }
+
+  get phase(): CallPhase {
+    return this.#phase;
+  }
+
+  get method(): string {
+    return this.head.method;
+  }
+
+  get input(): unknown {
+    return this.#input.value;
+  }
+
+  get attempt(): number {
+    return this.head.attempt;
+  }
+
+  get meta(): CallMeta {
+    return this.head.meta ?? {};
+  }
+
+  get upload(): string | undefined {
+    return this.head.upload;
+  }
+
+  get hasSession(): boolean {
+    return this.head.session !== undefined;
+  }
+
+  get isResumable(): boolean {
+    const { page, key, ownerKey } = this.head;
+    // A relay gives every call of a page a `key`. Only one that the page has chosen comes with an `ownerKey`.
+    const chosenKey = page === undefined ? key : ownerKey;
+    return this.#link.options.service.newState !== undefined || chosenKey !== undefined;
+  }
+
+  get identity(): string | undefined {
+    return this.#link.connection.identity;
+  }
+
+  get readyAtMs(): number {
+    return this.#readyAtMs;
+  }
+
+  get deadlineMs(): number {
+    return this.#deadlineMs;
+  }
+
+  get remainingMs(): number {
+    return this.#deadlineMs - this.#link.options.host.nowMs();
+  }
+
+  get timeoutMs(): number {
+    return this.head.left ?? Infinity;
+  }
+
+  get cancelledAtMs(): number {
+    return this.#cancelledAtMs;
+  }
+
+  get blocksOthers(): boolean {
+    return this.#session.hasWaiting;
+  }
+
+  get key(): string {
+    if (this.#awaitsOwner)
+      throw new TypeError(
+        `${this.method}: 'call.key' depends on the owner, which is not known yet. Read it in the handler, or in a hook after 'await next()'.`,
+      );
+    return this.#work.identity.readKey();
+  }
+
+  get received(): number {
+    return this.#work.progress.position.start;
+  }
+
+  get mayBegin(): boolean {
+    return this.#work.mayBegin;
+  }
+
+  get host(): Host {
+    return this.#link.options.host;
+  }
+
+  get hasEffects(): boolean {
+    return this.#work.hasEffects;
+  }
+
+  get journal(): Journal | undefined {
+    return this.#work.journal;
+  }
+
+  get departure(): Departure | undefined {
+    return this.#departure;
+  }
+
+  get #sizeBytes(): number {
+    return (this.#input.encoded?.length ?? 0) + waitingCallBytes;
+  }
+
+  /** A stream that was cancelled without its reader leaving, as by a timeout, commits nothing. So it can be repeated. */
+  get #isUndone(): boolean {
+    return this.#phase === 'streaming' && this.#cancelledAtMs < Infinity && this.#departure === undefined;
+  }
+
+  get #isOver(): boolean {
+    return this.#phase === 'over';
+  }
+
+  // Its session and the scheduler move it on.
+
+  onTurn(nowMs: number): void {
+    this.#readyAtMs = nowMs;
+  }
+
+  defer(nowMs: number): boolean {
+    this.#isParked = this.head.firm !== true && nowMs >= this.#deadlineMs;
+    if (this.#isParked || this.#link.defer(this)) return true;
+    if (this.#input.reserveToRun()) return false;
+    this.#input.waitToRun(
+      () => this.#link.options.scheduler.add(this),
+      () => this.shed(),
+    );
+    return true;
+  }
+
+  shed(): void {
+    if (this.remainingMs <= 0) {
+      this.fail(timedOutInQueue(this.method));
+      return;
+    }
+    this.#countAsShed();
+    this.#session.shed(this);
+  }
+
+  start(room: Room): void {
+    const handsOver = this.#session.owesDefaults && this.method !== sealMethod;
+    this.#room = room;
+    this.#enter(handsOver ? 'starting' : 'running', room.takenAtMs);
+    if (handsOver) this.#session.answer('progress', this.head.id, undefined, { commit: 'defaults' });
+    else this.#run();
+  }
+
+  onOthers(): void {
+    this.#work.onOthers();
+  }
+
+  abandon(failure?: CallFailure, hasMoved = false): void {
+    if (failure === undefined) this.#enter('over');
+    else this.fail(failure);
+    this.#handler?.onCancel(hasMoved);
+  }
+
+  // What its client sends.
+
+  /** Only the reader of a stream sends that, who waits without limit. */
+  onTake(taken: number): void {
+    if (this.head.firm !== true && this.#phase === 'waiting') this.#deadlineMs = Infinity;
+    this.onCredit(taken);
+    if (!this.#isParked) return;
+    this.#isParked = false;
+    this.#link.options.scheduler.add(this);
+  }
+
+  onCredit(taken: number): void {
+    if (taken < Infinity) this.journal?.onTaken(taken);
+    this.#work.onCredit(taken);
+    if (this.#work.hasCredit) this.#handler?.onCredit();
+  }
+
+  onAck(): void {
+    if (this.#phase !== 'starting') return;
+    this.#session.onDefaultsHeld();
+    this.#phase = 'running'; // it keeps its room
+    this.#run();
+  }
+
+  onPart(received: Received<unknown>, done: boolean): void {
+    if (++this.#parts > this.#partsAllowed) {
+      this.abandon({ code: callFailures.failed, message: 'the client sent an unrequested upload part' });
+      return;
+    }
+    const part = this.#input.admitPart(received, done);
+    if (part === undefined) {
+      const message = `${this.method}: the server has no memory left for this upload; retry later, or send smaller parts`;
+      this.abandon({ code: callFailures.overloaded, message, done: 'perhaps' });
+      return;
+    }
+    this.#work.identity.onPart(received.encoded);
+    this.#handler?.onPart?.(part);
+  }
+
+  cancel(departure?: Departure, hasTimedOut = false): void {
+    this.#tally.count(hasTimedOut ? 'timeout' : 'cancelled');
+    this.#departure = departure;
+    if (this.journal?.isUnused === true && (departure?.items ?? 0) === 0) {
+      this.journal.outcome = 'withdrawn';
+      this.abandon({ code: callFailures.withdrawn, message: 'the call was aborted before its first step' });
+      return;
+    }
+    // Its client limits the time in which it has to end, and then cancels it again.
+    if (departure !== undefined && (this.journal !== undefined || this.head.journal === true)) {
+      this.#handler?.onDeparture?.();
+      this.onCredit(Infinity);
+      return;
+    }
+    if (this.#handler === undefined) {
+      this.fail({ code: callFailures.withdrawn, message: 'the call was aborted before its handler started' });
+      return;
+    }
+    this.#cancelledAtMs = Math.min(this.#cancelledAtMs, this.#link.options.host.nowMs());
+    this.#work.onCancel();
+    this.#handler.onCancel();
+    this.onCredit(Infinity); // nobody takes items any more, and its handler may be waiting for that
+  }
+
+  // What its handler does.
+
+  claim(owner: string | undefined): boolean {
+    if (this.#isOver) return false;
+    const name = owner === undefined ? owner : this.#link.options.digest(encodeUtf8(owner));
+    this.#awaitsOwner = false;
+    this.#work.identity.owner = name;
+    return (this.#session.kept ?? this.journal)?.claim(name) !== false;
+  }
+
+  beginJournal(): void {
+    const failure = this.#isOver ? undefined : this.#work.beginJournal();
+    if (failure !== undefined) this.abandon(failure);
+    else if (this.head.firm !== true) this.#deadlineMs = Infinity; // the client counts from the last step
+  }
+
+  sendStatus(status: CallStatus): void {
+    if (!this.#isOver) this.#session.answer('progress', this.head.id, undefined, { status }, false);
+  }
+
+  continues(continuation: Continuation = 'skipping'): void {
+    this.#work.progress.position.continues(continuation);
+  }
+
+  restart(runsAgain: boolean): object {
+    this.#input.reset();
+    return this.#work.restart(runsAgain);
+  }
+
+  beginStream(isPaced: boolean): boolean {
+    this.#tally.isStream = true;
+    if (this.#phase !== 'running') return !this.#isOver;
+    const { scheduler } = this.#link.options;
+    if (!scheduler.addStream()) {
+      this.#rejectStream(scheduler.limits.maxStreams);
+      return false;
+    }
+    if (this.head.firm !== true) this.#deadlineMs = Infinity;
+    this.#work.beginStream(isPaced);
+    this.#enter('streaming');
+    this.#session.onStream(this);
+    return true;
+  }
+
+  item(value: unknown, flushesLater = false): boolean {
+    if (!flushesLater) this.journal?.flush();
+    const failure = this.beginStream(false) ? this.#work.item(this.#link.encodeItem(value)) : undefined;
+    if (failure !== undefined) this.abandon(failure);
+    return this.#isOver || this.#work.hasCredit; // one that is over need not wait for anything
+  }
+
+  pull(taken: number): void {
+    if (this.#isOver || this.#partsAllowed - taken > uploadWindow / 2) return;
+    this.#partsAllowed = taken + uploadWindow;
+    this.#link.send({ type: 'pull', id: this.head.id, taken });
+  }
+
+  done(result: unknown): void {
+    this.journal?.flush();
+    if (this.#isUndone) this.fail(abortedMidway());
+    if (this.#isOver) return;
+    let value: EncodedValue;
+    let form: ResultForm | undefined;
+    try {
+      ({ value, form } = encodeResult(this.#link.options.service.packer, this.method, result));
+    } catch (thrown) {
+      this.fail({ ...notData(thrown), done: 'yes' });
+      return;
+    }
+    this.#work.commit((failure) => (failure ? this.fail(failure) : this.#end('result', value, form)));
+  }
+
+  fail(failure: CallFailure, obeysSignal = false): void {
+    this.journal?.flush();
+    if (this.#isOver) return;
+    const value = encodeFailure({ ...failure, done: this.#work.doneAfter(failure) });
+    const cause = obeysSignal ? this.#tally.outcome : undefined;
+    const code = cause === 'timeout' ? cause : failure.code;
+    if (!this.#isShed && cause !== 'cancelled') this.#link.meterOf(this.method)?.onError(this.method, code);
+    this.#tally.count(endingOf(failure));
+    this.#end('error', value);
+  }
+
+  #countAsShed(): void {
+    this.#link.meterOf(this.method)?.onError(this.method, callFailures.overloaded);
+    this.#isShed = true;
+    this.#tally.count('refused');
+  }
+
+  /** Its handler has been called, so only a stream that is failing over anyway tries another server. */
+  #rejectStream(maxStreams: number): void {
+    if (this.#session.canMove(this)) {
+      this.#countAsShed();
+      this.#session.moveStream(this);
+      return;
+    }
+    const message = `${this.method}: the server has reached its limit of ${maxStreams} open streams. Raise 'maxStreams', or add servers.`;
+    this.fail({ code: callFailures.overloaded, message });
+  }
+
+  #run(): void {
+    const runHandler = (): void => runInContext(this.#context, () => this.#runHandler());
+    const failure = this.#work.findJournal();
+    if (failure !== undefined) this.fail(failure);
+    else if (this.journal === undefined) runHandler();
+    else {
+      if (this.head.firm !== true) this.#deadlineMs = Infinity;
+      if (this.#departure !== undefined) this.onCredit(Infinity);
+      this.journal.load(this.#session.kept !== undefined, runHandler);
+    }
+  }
+
+  #seal(): void {
+    const failure = prepareSave(this.#session, this.head, this.#input.encoded, this.host);
+    if (failure === undefined) this.done(undefined);
+    else this.fail(failure);
+  }
+
+  #runHandler(): void {
+    let state: object;
+    try {
+      state = this.#work.begin();
+    } catch (thrown) {
+      this.fail({ code: callFailures.failed, message: `the constructor threw: ${String(thrown)}` });
+      return;
+    }
+    if (this.method === sealMethod) this.#seal();
+    else this.#handler = this.#link.options.service.run(this, state);
+  }
+
+  #end(type: 'result' | 'error', value: EncodedValue, form?: ResultForm): void {
+    const details = this.#work.finish(type);
+    this.#session.onEnd(this, type, value, form === undefined ? details : { ...details, ...form });
+    const nowMs = this.#link.options.host.nowMs();
+    if (!this.#isShed) this.#link.meterOf(this.method)?.onAnswer(this.method, nowMs - this.#readAtMs);
+    this.#tally.count('ok', nowMs);
+    this.#enter('over', nowMs);
+    this.#session.goOn();
+  }
+
+  /** Gives back the room that the last phase took. */
+  #enter(phase: CallPhase, nowMs = this.#link.options.host.nowMs()): void {
+    const link = this.#link;
+    const { scheduler } = link.options;
+    const last = this.#phase;
+    if (phase === 'over') this.#tally.count('moved', nowMs);
+    this.#phase = phase;
+    if (phase === 'over') {
+      link.removeCall(this);
+      this.#work.stop();
+    }
+    if (last === 'streaming') scheduler.removeStream();
+    if (last === 'running' || last === 'starting') this.#freeRoom(nowMs);
+    else if (phase === 'over' && last !== 'over') this.#input.releaseAfter(this.#handler);
+    if (last !== 'waiting') return;
+    scheduler.remove(this);
+    link.onWaited(this.#sizeBytes, nowMs - this.#readAtMs);
+  }
+
+  #freeRoom(nowMs: number): void {
+    const { scheduler } = this.#link.options;
+    const room = this.#room;
+    if (room === undefined) return;
+    // The client of a call with steps keeps the deadline itself. An earlier cancellation is the user's, and no sign of overload.
+    const allowedMs =
+      this.#deadlineMs < Infinity
+        ? this.#deadlineMs - this.#readyAtMs
+        : Math.max(this.#cancelledAtMs - this.#readyAtMs, this.head.left ?? Infinity);
+    if (this.#isOver && this.#input.releaseAfter(this.#handler, () => scheduler.onOrphanEnd(room, allowedMs)))
+      scheduler.addOrphan(room, Math.min(nowMs, this.#cancelledAtMs) + graceMs.alone);
+    else scheduler.finish(room, allowedMs, nowMs, this.#tally.isCutShort);
+  }
+}

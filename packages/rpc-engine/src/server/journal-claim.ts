@@ -1,0 +1,107 @@
+// Which journal belongs to which call.
+import { encodeUtf8 } from '@rserpool/pool-engine/internal';
+import { callFailures } from '../call-failures.ts';
+import type { CallFailure } from '../call-failures.ts';
+import type { CallHead } from '../call-messages.ts';
+import type { CallIdentity } from './call-identity.ts';
+import type { ClientLink } from './client-link.ts';
+import type { HostedCall, HostedSession } from './hosted-session.ts';
+import { Journal } from './journal.ts';
+import type { JournalOrigin } from './journal.ts';
+import { blockedBy } from './open-calls.ts';
+import { randomName } from './session-history.ts';
+
+/** An input of this size still fits into a message beside the largest state. */
+const maxKeptInputBytes = 1_500;
+
+export interface Claimant {
+  readonly call: HostedCall;
+  readonly identity: CallIdentity;
+  readonly link: ClientLink;
+  readonly session: HostedSession;
+}
+
+/** @returns the journal of an earlier run or try, which has yet to be loaded; undefined if this call continues none */
+export function claimHeldJournal(claimant: Claimant): Journal | CallFailure | undefined {
+  const { call, identity, session } = claimant;
+  if (session.kept === undefined) return journalOf(claimant, originOf(call.head));
+  const { unfinished } = session.kept.openCalls;
+  const isSame =
+    unfinished?.method === call.method &&
+    unfinished.inputDigest === identity.inputDigest &&
+    [undefined, unfinished.nameDigest].includes(identity.nameDigest);
+  if (!isSame || session.runsSteps) return undefined;
+  identity.adopt(unfinished.key);
+  return journalOf(claimant, originOf(call.head), unfinished.secret);
+}
+
+/** Makes the call its session's unfinished one. */
+export function claimNewJournal(claimant: Claimant): Journal | CallFailure {
+  const { call, identity, link, session } = claimant;
+  const { kept } = session;
+  if (kept?.openCalls.unfinished !== undefined) return blockedBy(kept.openCalls.unfinished);
+  if (call.head.ranOld === true) {
+    const message = `${call.method}: a server older than rserpool 0.4 failed during the call, and may have run it without steps. Check its outcome before you repeat it.`;
+    return { code: callFailures.perhapsDone, message, done: 'perhaps' };
+  }
+  const secret = randomName(link.options.host) + randomName(link.options.host);
+  const journal = journalOf(claimant, 'new', kept && secret);
+  if (!(journal instanceof Journal)) return journal;
+  const { input, inputDigest, nameDigest } = identity;
+  const isShort =
+    typeof input === 'string' &&
+    encodeUtf8(JSON.stringify(input.slice(0, maxKeptInputBytes))).length <= maxKeptInputBytes;
+  const key = identity.readKey();
+  kept?.setOpenCalls({
+    unfinished: {
+      method: call.method,
+      input: isShort ? input : undefined,
+      inputDigest,
+      nameDigest,
+      key,
+      secret,
+    },
+  });
+  journal.begin(kept !== undefined);
+  if (kept === undefined) journal.claim(identity.owner);
+  return journal;
+}
+
+function originOf({ attempt, repeats, page, departure, interrupted }: CallHead): JournalOrigin {
+  // A browser client leaves a stream by ending its request, and then makes the call again to finish it.
+  const finishesLeftStream = page !== undefined && departure !== undefined;
+  if (attempt === 1 || repeats !== undefined || finishesLeftStream) return 'retry';
+  if (page === undefined) return 'failover';
+  return interrupted === true ? 'reconnect' : 'roaming';
+}
+
+/** @param secret undefined without a state: the pool's key then seals the journal, for this call alone */
+function journalOf(
+  { call, identity, link, session }: Claimant,
+  origin: JournalOrigin,
+  secret?: string,
+): Journal | CallFailure {
+  const { ciphers } = link.options;
+  const { method, head } = call;
+  if (ciphers === undefined)
+    return { code: callFailures.failed, message: `${method}: this server has no steps` };
+  const holder = head.page === undefined ? link.connection.identity : { page: true }; // any gateway may relay for a page
+  const cipher =
+    secret === undefined
+      ? ciphers.ofCall(JSON.stringify([identity.keyFor(undefined), identity.inputDigest, holder]))
+      : ciphers.ofSecret(secret);
+  if (typeof cipher === 'string') return { code: callFailures.failed, message: `${method}: ${cipher}` };
+  return new Journal({
+    origin,
+    cipher,
+    taken: head.taken,
+    routing: head.page,
+    isRepeatable: !link.options.service.once.has(method),
+    scheduler: link.options.scheduler,
+    send: (segment, details) => session.answer('journal', head.id, segment, details),
+    fail: (failure) => {
+      if (failure.code === callFailures.stateRefused) link.options.meter?.onStateRefused('journal');
+      call.abandon(failure);
+    },
+  });
+}

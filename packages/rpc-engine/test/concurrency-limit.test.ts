@@ -1,0 +1,62 @@
+import { VirtualClock, VirtualHost } from '@rserpool/virtual-network';
+import { describe, expect, test } from 'vitest';
+import { CallScheduler } from '../src/server/call-scheduler.ts';
+
+const timeoutMs = 10_000;
+
+/** When one server rejects calls that arrive at random, ten a second. Its handlers never queue. */
+function rejectionsMs(durationMs: (nowMs: number) => number, spread: number, limits = {}): number[] {
+  const clock = new VirtualClock(1);
+  const host = new VirtualHost(clock, 'server');
+  const random = clock.randomStream('calls');
+  const scheduler = new CallScheduler(host, limits);
+  const rejected: number[] = [];
+  while (clock.nowMs < 200_000) {
+    const tookMs = durationMs(clock.nowMs) * random.nextBetween(1 - spread, 1 + spread);
+    scheduler.add({
+      method: 'work',
+      readyAtMs: host.nowMs(),
+      deadlineMs: host.nowMs() + timeoutMs,
+      start: (room) => host.setTimer(tookMs, () => scheduler.finish(room, timeoutMs)),
+      shed: () => rejected.push(clock.nowMs),
+    });
+    clock.runFor(-100 * Math.log(1 - random.nextBetween(0, 1)));
+  }
+  return rejected;
+}
+
+describe.each([0, 0.2])('with unlimited capacity, and durations that vary by %d', (spread) => {
+  const durationsMs = [200, 1_500, 3_000, 5_000, 8_000];
+
+  test.each(durationsMs)('handlers of %d ms are not limited two timeouts after a stall', (workMs) => {
+    const stallMs = (nowMs: number) => (nowMs >= 20_000 && nowMs < 35_000 ? 35_000 - nowMs : 0);
+    const rejected = rejectionsMs((nowMs) => stallMs(nowMs) + workMs, spread);
+    expect(Math.max(...rejected)).toBeLessThan(35_000 + 2 * timeoutMs);
+  });
+
+  test.each(durationsMs)('the limit ends if quick handlers become late, and then stay at %d ms', (workMs) => {
+    const rejected = rejectionsMs(
+      (nowMs) => (nowMs < 20_000 ? 100 : nowMs < 80_000 ? 15_000 : workMs),
+      spread,
+    );
+    const lastLateEndMs = 80_000 + 15_000 * (1 + spread);
+    expect(Math.max(...rejected)).toBeLessThan(lastLateEndMs + 2 * timeoutMs);
+  });
+
+  test.each(durationsMs)(
+    'handlers that slowly rise to %d ms are not limited once they stay there',
+    (workMs) => {
+      const rejected = rejectionsMs((nowMs) => Math.min(workMs, 100 + nowMs / 4), spread);
+      const lastRisingEndMs = 4 * workMs + workMs;
+      expect(Math.max(...rejected)).toBeLessThan(lastRisingEndMs + 2 * timeoutMs);
+    },
+  );
+});
+
+test.each([true, false])(
+  'late handlers lead to rejections with adaptiveConcurrency: %s',
+  (adaptiveConcurrency) => {
+    const rejected = rejectionsMs((nowMs) => (nowMs < 20_000 ? 100 : 15_000), 0, { adaptiveConcurrency });
+    expect(rejected.length > 0).toBe(adaptiveConcurrency);
+  },
+);
