@@ -39,17 +39,17 @@ const everything: Selection = { folders: ['packages/*/test', 'test'] };
 
 /** The modes `tcp` and `tls` repeat these tests over that transport. */
 const socketTests: Selection = {
-  folders: ['packages/{pool,rserpool,services,opentelemetry}/test'],
+  folders: ['packages/{pool,rpc,services,opentelemetry}/test'],
   exclude: [
     // They choose their transports themselves, or expect the default's addresses.
     'packages/pool/test/{address,advertise,announce,bad-input,default-ports,http-server,message-programs}.*',
     'packages/pool/test/{rejection-reasons,send-queue-limit,several-transports,stream-range,transport-choice}.*',
-    'packages/rserpool/test/mistakes.*',
-    'packages/rserpool/test/calls/{each-transport,idle-connections,reused-buffers}.*',
-    'packages/rserpool/test/calls/server/{load,metrics,probes}.*',
-    'packages/{pool,rserpool}/test/system/**',
-    'packages/rserpool/test/rpc/*types.*', // they use none
-    'packages/{pool,rserpool}/test/**/*-versions.*', // they start processes of 0.8.0
+    'packages/rpc/test/mistakes.*',
+    'packages/rpc/test/calls/{each-transport,idle-connections,reused-buffers}.*',
+    'packages/rpc/test/server/{load,metrics,probes}.*',
+    'packages/{pool,rpc}/test/system/**',
+    'packages/rpc/test/api/*types.*', // they use none
+    'packages/{pool,rpc}/test/**/*-versions.*', // they start processes of 0.8.0
   ],
 };
 

@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { OpensslSite } from './openssl-site.ts';
 
 const program = join(import.meta.dirname, 'peer.mjs');
-const libraryIn = (root: string): string => join(root, 'packages/rserpool/dist/rpc/index.js');
+const libraryIn = (root: string): string => join(root, 'packages/rpc/dist/index.js');
 const library = libraryIn(join(import.meta.dirname, '../..'));
 const runtime = process.env['TEST_RUNTIME'] ?? process.env['NODE_LTS'];
 const commands = {

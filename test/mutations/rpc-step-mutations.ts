@@ -1,6 +1,6 @@
 import type { Mutation } from './mutation.ts';
 
-const inSteps = (name: string) => ({ package: 'rserpool', file: `calls/server/steps/${name}.ts` });
+const inSteps = (name: string) => ({ package: 'rpc', file: `steps/${name}.ts` });
 
 /** Of the checks on steps: what may be recorded, what finishes a call, and which calls may have steps. */
 export const rpcStepMutations: readonly Mutation[] = [

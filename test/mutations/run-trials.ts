@@ -89,9 +89,7 @@ function mutatedModule(of: string, mutation: Mutation): { readonly url: string; 
     },
   });
   const loaded =
-    of === 'sara' || of === 'rserpool'
-      ? `src/${mutation.file}`
-      : `dist/${mutation.file.replace(/\.ts$/, '.js')}`;
+    of === 'sara' || of === 'rpc' ? `src/${mutation.file}` : `dist/${mutation.file.replace(/\.ts$/, '.js')}`;
   return {
     url: new URL(`${of}/${loaded}`, packages).href,
     source: outputText,

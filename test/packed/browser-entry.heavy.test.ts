@@ -9,7 +9,7 @@ import { bundleBrowser } from '../../scripts/npm-packages/bundles.ts';
 test('the browser entry imports nothing, and has less than 20 kB with gzip', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'rserpool-browser-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const source = fileURLToPath(new URL('../../packages/rserpool/src/rpc/browser.ts', import.meta.url));
+  const source = fileURLToPath(new URL('../../packages/rpc/src/browser.ts', import.meta.url));
   await bundleBrowser('rpc-browser', source, folder);
   const bundle = readFileSync(join(folder, 'rpc-browser.js'), 'utf8');
   expect(bundle).toMatch(/\bas connect\b/);

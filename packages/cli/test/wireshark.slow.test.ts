@@ -116,7 +116,7 @@ async function wholePool(machine: Machine, transport: string): Promise<void> {
     run('ping --count 3 --interval 10ms --require-label zone=a'),
     run(`fractal --width 60 --height 40 --output ${join(folder, 'fractal.png')}`),
     run('calcapp --count 1 --size 1000 --interval 0.01 --constant'),
-    machine.runProgram(pathOf('../../rserpool/test/system/shop-calls.js'), variables),
+    machine.runProgram(pathOf('../../rpc/test/system/shop-calls.js'), variables),
   ];
   await Promise.all(clients.map(succeeds));
   await succeeds(run('drain --force --pool PingPongPool --label zone=a'));

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { until } from '@rserpool/testkit/until';
-import { requestType } from 'rserpool/internal';
+import { requestType } from '@rserpool/rpc/internal';
 import { type Call, CallError, connect, silent } from 'rserpool/rpc';
 import { request } from 'undici';
 import { expect, onTestFinished, test, vi } from 'vitest';

@@ -4,7 +4,7 @@ import { setMaxListeners } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { CliProcess, endAll } from '@rserpool/testkit/cli-process';
 import { Subprocess } from '@rserpool/transport/subprocess';
-import { requestType } from 'rserpool/internal';
+import { requestType } from '@rserpool/rpc/internal';
 import { connect } from 'rserpool/rpc';
 import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
 import { host, startRegistrar } from './pools.ts';

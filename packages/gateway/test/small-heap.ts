@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { Subprocess } from '@rserpool/transport/subprocess';
-import { requestType } from 'rserpool/internal';
+import { requestType } from '@rserpool/rpc/internal';
 import { connect, type Pool } from 'rserpool/rpc';
 import { expect, onTestFinished } from 'vitest';
 import { host, startRegistrar } from './pools.ts';

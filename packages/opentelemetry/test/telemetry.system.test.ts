@@ -10,7 +10,7 @@ import type { ReadableSpan } from '@opentelemetry/sdk-trace-node';
 import { CallError, connect, serve, silent } from 'rserpool/rpc';
 import type { Call, Pool } from 'rserpool/rpc';
 import { afterAll, afterEach, expect, onTestFinished, test } from 'vitest';
-import { TestProcess } from '../../rserpool/test/process.ts';
+import { TestProcess } from '../../rpc/test/process.ts';
 import { startRegistrar } from '../../pool/test/world.ts';
 import { telemetry } from '../src/index.ts';
 

@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, test } from 'vitest';
-import { connect } from '../../rserpool/src/rpc/index.ts';
+import { connect } from '../../rpc/src/index.ts';
 import type {
   ApplicationMessage,
   PoolUserOptions,

@@ -3,23 +3,19 @@ import { CallScheduler, CallServer } from '@rserpool/rpc-engine';
 import type { JournalCipher, RunningCall, ServedCall } from '@rserpool/rpc-engine';
 import { ServedSession, plainCookies } from '@rserpool/pool-engine';
 import type { ElementService, ServiceContext, UserProcess } from '@rserpool/virtual-network';
-import type { CallingPool } from '../../../packages/rserpool/src/calls/client/calling-pool.ts';
-import { Handlers } from '../../../packages/rserpool/src/calls/server/handlers.ts';
-import type { ServiceOptions } from '../../../packages/rserpool/src/calls/server/serve-options.ts';
-import { digest } from '../../../packages/rserpool/src/calls/server/state-keys.ts';
-import { journalCiphers } from '../../../packages/rserpool/src/calls/server/steps/journal-ciphers.ts';
+import type { CallingPool } from '../../../packages/rpc/src/client/calling-pool.ts';
+import { Handlers } from '../../../packages/rpc/src/server/handlers.ts';
+import type { ServiceOptions } from '../../../packages/rpc/src/server/serve-options.ts';
+import { digest } from '../../../packages/rpc/src/server/state-keys.ts';
+import { journalCiphers } from '../../../packages/rpc/src/steps/journal-ciphers.ts';
 import type { Books } from './books.ts';
 import { newCallClient } from '@rserpool/testkit';
 
-export { CallError } from '../../../packages/rserpool/src/calls/call-error.ts';
+export { CallError } from '../../../packages/rpc/src/calls/call-error.ts';
 export type { Call, CallOptions } from 'rserpool/rpc';
-export { sessionOf } from '../../../packages/rserpool/src/calls/client/session-of.ts';
-export {
-  callByName,
-  remoteObject,
-  saveSession,
-} from '../../../packages/rserpool/src/calls/client/remote-object.ts';
-export type { RemoteParts } from '../../../packages/rserpool/src/calls/client/remote-object.ts';
+export { sessionOf } from '../../../packages/rpc/src/client/session-of.ts';
+export { callByName, remoteObject, saveSession } from '../../../packages/rpc/src/client/remote-object.ts';
+export type { RemoteParts } from '../../../packages/rpc/src/client/remote-object.ts';
 export type { CallingPool };
 
 export const drainTimeoutMs = 400;

@@ -1,5 +1,5 @@
-import { callByName, clientOf, itemsOf, sessionOf } from 'rserpool/internal';
-import { CallError } from 'rserpool/rpc';
+import { callByName, clientOf, itemsOf, sessionOf } from '@rserpool/rpc/internal';
+import { CallError } from '@rserpool/rpc';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { duration, withDefault } from '../settings/setting.ts';

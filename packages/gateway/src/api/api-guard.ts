@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { isLoopback } from '@rserpool/pool-engine';
 import { type Log, silent } from '@rserpool/pool';
 import { isOwnHost } from '@rserpool/pool/internal';
-import { ApiError, allowingHeaders, readOrigin, refusingHeaders } from 'rserpool/internal';
+import { ApiError, allowingHeaders, readOrigin, refusingHeaders } from '@rserpool/rpc/internal';
 import { invalid } from '../gateway-error.ts';
 import type { ListenAddress } from '../listener.ts';
 import { type PermissionOptions, Permissions } from './permissions.ts';

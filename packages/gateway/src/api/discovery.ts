@@ -2,7 +2,7 @@ import { isOnThisMachine, reportWithheld } from '../client-machine.ts';
 import { forOtherMachines, type ServerChoice } from '../engines/reachable-servers.ts';
 import type { Server } from '../engines/server.ts';
 import type { FollowedPool } from '../pools/followed-pool.ts';
-import { ApiError } from 'rserpool/internal';
+import { ApiError } from '@rserpool/rpc/internal';
 
 /** The IP address of whoever asks; undefined over a Unix socket. */
 type Client = string | undefined;

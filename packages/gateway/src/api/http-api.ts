@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { ConnectOptions } from 'rserpool/rpc';
-import { ApiError, type CallerOptions, Callers, withoutAddresses } from 'rserpool/internal';
+import type { ConnectOptions } from '@rserpool/rpc';
+import { ApiError, type CallerOptions, Callers, withoutAddresses } from '@rserpool/rpc/internal';
 import { invalid } from '../gateway-error.ts';
 import { httpServer, listenHttp } from '../http-listener.ts';
 import type { Listener, ListenOptions } from '../listener.ts';

@@ -1,6 +1,13 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { ConnectOptions } from 'rserpool/rpc';
-import { type Caller, type CallingPool, clientOf, headerOf, PageRelay, requestType } from 'rserpool/internal';
+import type { ConnectOptions } from '@rserpool/rpc';
+import {
+  type Caller,
+  type CallingPool,
+  clientOf,
+  headerOf,
+  PageRelay,
+  requestType,
+} from '@rserpool/rpc/internal';
 import type { FollowedPool } from '../pools/followed-pool.ts';
 import { answerJson, readEnvelope, sessionHeader, streamType } from './json-call.ts';
 import { measureBody, readJson } from './json.ts';

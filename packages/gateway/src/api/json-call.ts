@@ -11,8 +11,8 @@ import {
   itemsOf,
   saveParts,
   sessionOf,
-} from 'rserpool/internal';
-import { CallError, type CallOptions } from 'rserpool/rpc';
+} from '@rserpool/rpc/internal';
+import { CallError, type CallOptions } from '@rserpool/rpc';
 import { jsonLine } from './json.ts';
 
 export const sessionHeader = 'RSerPool-Session';

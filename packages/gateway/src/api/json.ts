@@ -1,5 +1,5 @@
 import { measureJson, textHeapBytes } from '@rserpool/rpc-engine';
-import { ApiError, exceededInputLimit } from 'rserpool/internal';
+import { ApiError, exceededInputLimit } from '@rserpool/rpc/internal';
 import { messageOf } from '../gateway-error.ts';
 
 const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;

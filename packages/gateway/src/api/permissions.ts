@@ -2,7 +2,7 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { type Log, WatchedFiles } from '@rserpool/pool';
 import { invalid } from '../gateway-error.ts';
-import { ApiError } from 'rserpool/internal';
+import { ApiError } from '@rserpool/rpc/internal';
 
 /** A bearer token, or something that has the present one. */
 type Token = string | { readonly value: string } | undefined;

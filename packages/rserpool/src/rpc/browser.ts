@@ -1,21 +1,2 @@
 // `rserpool/rpc/browser`: calls from a web page, to a `handler` or through `rserpool gateway`. It needs only `fetch`, and a test keeps it small.
-export { clearSession, connect, unfinished } from '../browser/connect.ts';
-export type {
-  CallOptions,
-  PageOptions,
-  SessionOptions,
-  SessionStore,
-  StoredSessionOptions,
-  TokenSessionOptions,
-} from '../browser/options.ts';
-export { CallError } from '../browser/public-call-error.ts';
-export type { CallErrorHasNoSubclasses_UseCodeAndData } from '../browser/public-call-error.ts';
-export type {
-  Closable,
-  Methods,
-  Pool,
-  ResumableCall,
-  Savable,
-  Sessions,
-  UnfinishedCall,
-} from '../browser/types.ts';
+export * from '@rserpool/rpc/browser';

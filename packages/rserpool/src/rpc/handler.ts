@@ -1,11 +1,2 @@
 // `rserpool/rpc/handler`: serves browser clients from a route of the application, without a registrar or a gateway.
-export type { Call } from '../calls/call-types.ts';
-export type { ServerHook } from '../calls/hooks.ts';
-export { CallError } from '../calls/public-call-error.ts';
-export type { CallErrorHasNoSubclasses_UseCodeAndData } from '../calls/public-call-error.ts';
-export { liveStream } from '../calls/server/live-stream.ts';
-export type { Step } from '../calls/server/steps/step-types.ts';
-export type { HandlerOptions } from '../relay/handler-options.ts';
-export { handler } from '../relay/handler.ts';
-export type { RouteHandler } from '../relay/handler.ts';
-export { nodeListener } from '../relay/node-listener.ts';
+export * from '@rserpool/rpc/handler';

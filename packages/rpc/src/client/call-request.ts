@@ -1,0 +1,74 @@
+import { encodeValue } from '@rserpool/rpc-engine';
+import type { CallSession, EncodedValue } from '@rserpool/rpc-engine';
+import { performance } from '@rserpool/transport';
+import type { CallOptions } from './call-options.ts';
+import type { CallingPool } from './calling-pool.ts';
+import { ItemReader } from './item-reader.ts';
+import type { OutgoingCall } from './outgoing-call.ts';
+import { isParentCall } from '../calls/parent-call.ts';
+import type { ParentCall } from '../calls/parent-call.ts';
+import { Upload } from './upload.ts';
+
+/** What servers get for a key that a caller has chosen. */
+export function wireKeyOf(pool: string, key: string, mark = ''): string {
+  return mark + JSON.stringify([pool, key]);
+}
+
+/** Where calls go. */
+export interface CallTarget {
+  readonly pool: CallingPool;
+  readonly session: CallSession | undefined;
+  /** Set by a gateway, whose callers name a method of the service, and never one of the client. It goes in front of their keys. */
+  readonly gatewayKeyMark?: string;
+}
+
+/** A call as the application has made it, copied at that moment. A hook may try it more than once. */
+export class CallRequest {
+  readonly target: CallTarget;
+  readonly method: string;
+  readonly options: CallOptions;
+  readonly input: EncodedValue;
+  readonly upload: Upload | undefined;
+  readonly parent: ParentCall | undefined;
+  readonly key: string | undefined;
+  readonly reader: ItemReader;
+  /** It saves the session, whatever methods the servers have. */
+  isSave = false;
+  /** The try whose key and progress a hook's next try takes over. Undefined until one has begun. */
+  lastBegun: OutgoingCall | undefined;
+  /** A try has failed after it started a step, and no other has finished the steps since. */
+  isUnfinished = false;
+  /** When all its tries together time out, as `performance.now()` counts. Infinity without hooks, or without `timeoutMs`. */
+  deadlineMs = Infinity;
+
+  /** @throws TransportError for an input that cannot travel */
+  constructor(target: CallTarget, method: string, input: unknown, options: CallOptions) {
+    this.target = target;
+    this.method = method;
+    this.options = options;
+    this.reader = new ItemReader(this);
+    this.upload = Upload.of(input);
+    this.input = encodeValue(this.upload === undefined ? input : this.upload.rest, 'input');
+    this.parent = isParentCall(options.parent) ? options.parent : undefined;
+    const pool = target.pool.name;
+    if (options.key !== undefined) this.key = wireKeyOf(pool, options.key, target.gatewayKeyMark);
+    else if (this.parent !== undefined)
+      this.key = wireKeyOf(
+        pool,
+        this.parent.keyOfInner(pool, method, this.input, false),
+        this.parent.keyMark,
+      );
+  }
+
+  /** The servers that its tries have lost. Each try continues the count of the one before it. */
+  get serversLost(): number {
+    return (this.lastBegun ?? this.reader.call)?.serversLost ?? 0;
+  }
+
+  /** Until its own deadline or its parent's. */
+  get leftMs(): number {
+    const parentMs = this.parent?.leftMs ?? Infinity;
+    if (this.deadlineMs === Infinity) return parentMs;
+    return Math.min(parentMs, Math.max(0, Math.ceil(this.deadlineMs - performance.now())));
+  }
+}

@@ -1,0 +1,354 @@
+import { addAbortListener } from 'node:events';
+import { callFailures, withLosses } from '@rserpool/rpc-engine';
+import type { CallAttempt, CallObserver, CallOutcome, PendingCall } from '@rserpool/rpc-engine';
+import { TransportError } from '@rserpool/pool-engine';
+import type { FailoverReason } from '@rserpool/pool-engine';
+import { ErrorCode } from '@rserpool/pool';
+import { deferred, guarded } from '@rserpool/pool/internal';
+import type { Deferred } from '@rserpool/pool/internal';
+import { AsyncContext, performance } from '@rserpool/transport';
+import { CallError, errorOfCall, markUnfinished, messageOf } from '../calls/call-error.ts';
+import type { CallRequest } from './call-request.ts';
+import type { ClientCall } from '../calls/hooks.ts';
+import { rejectionOfSave } from './save-options.ts';
+import { tokenOf } from './session-token.ts';
+
+export const longestTimerMs = 0x7fffffff; // 24 days; setTimeout fires at once beyond it
+
+/** One try of a call: its timeout, its signals, and the promise of its result. */
+export class OutgoingCall implements CallObserver {
+  /** The async context of the caller, or of the hook that has called `next`. */
+  readonly context = AsyncContext.capture();
+  readonly #request: CallRequest;
+  /** What the application's hooks know of the call, if it has any. */
+  readonly #hooked: ClientCall | undefined;
+  readonly #result = deferred<unknown>();
+  readonly #deadlineMs: number;
+  /** The application has set the deadline, so it also holds for streams and uploads. */
+  readonly #isDeadlineExplicit: boolean;
+  #timer: NodeJS.Timeout | undefined;
+  /** Changes when the timer is restarted or stopped, which invalidates an expiry that has not been handled yet. */
+  #timerVersion = 0;
+  #listeners: Disposable[] | undefined;
+  #pending: PendingCall | undefined;
+  #isSettled = false;
+  /** The reader has left a stream with steps, which still has to end. This is its error then. */
+  #departure: CallError | undefined;
+  /** It may come long after the application has got an error. */
+  #outcome: CallOutcome | undefined;
+  #ended: Deferred<CallOutcome> | undefined;
+
+  constructor(request: CallRequest, hooked?: ClientCall) {
+    const { options, parent, target, reader, leftMs } = request;
+    const timeoutMs = Math.min(
+      leftMs,
+      options.timeoutMs ?? (leftMs < Infinity ? leftMs : (parent?.innerTimeoutMs ?? target.pool.timeoutMs)),
+    );
+    this.#request = request;
+    this.#hooked = hooked;
+    this.#isDeadlineExplicit = options.timeoutMs !== undefined || leftMs < Infinity;
+    this.#deadlineMs =
+      this.#isDeadlineExplicit || request.upload === undefined ? performance.now() + timeoutMs : Infinity;
+    reader.call = this;
+    this.#startTimer(timeoutMs);
+    if (leftMs === 0) this.#timeOut(0);
+    if (options.signal !== undefined) this.#obey(options.signal);
+    if (parent !== undefined) this.#obey(parent.innerSignal);
+    if (reader.hasLeft) void this.leave();
+  }
+
+  get result(): Promise<unknown> {
+    return this.#result.promise;
+  }
+
+  /** It is known what has become of the call. */
+  get hasEnded(): boolean {
+    return this.#outcome !== undefined;
+  }
+
+  /** The server has completed it without being cancelled. */
+  get hasSucceeded(): boolean {
+    return this.#outcome !== undefined && 'result' in this.#outcome && this.#pending?.isCancelled === false;
+  }
+
+  /** Its server reported it as not done, but the cancellation may have made the handler throw after a side effect, as in an aborted `fetch`. */
+  get #threwAfterCancel(): boolean {
+    if (this.#pending?.isCancelled !== true || this.#outcome === undefined || !('failure' in this.#outcome))
+      return false;
+    const { isReply, done, code } = this.#outcome.failure;
+    return isReply === true && done === undefined && code !== callFailures.withdrawn;
+  }
+
+  get serversLost(): number {
+    return this.#pending?.lossCounts?.total ?? 0;
+  }
+
+  get attemptsLeft(): number {
+    return this.#pending?.attemptsLeft ?? Infinity;
+  }
+
+  get hasSteps(): boolean {
+    return this.isFinished || this.#pending?.journal !== undefined;
+  }
+
+  /** Its steps have come to their end. */
+  get isFinished(): boolean {
+    return this.#pending?.isFinished === true;
+  }
+
+  /** Resolves when it is known what has become of the call. */
+  get outcome(): Promise<CallOutcome> {
+    if (this.#outcome !== undefined) return Promise.resolve(this.#outcome);
+    return (this.#ended ??= deferred<CallOutcome>()).promise;
+  }
+
+  /** Whether the timer counts from the call's last progress, and not from its start. */
+  get #hasDefaultTimeout(): boolean {
+    return !this.#isDeadlineExplicit || this.#departure !== undefined;
+  }
+
+  /** @param earlier the try before this one @returns false if it has been given up already */
+  begin(earlier?: OutgoingCall): boolean {
+    if (this.#isSettled) return false;
+    const { target, method, isSave, input, options, key, upload, reader } = this.#request;
+    const order = {
+      method,
+      isSave,
+      isByName: target.gatewayKeyMark !== undefined,
+      input,
+      meta: this.#hooked?.meta ?? options.meta,
+      key,
+      deadlineMs: this.#deadlineMs,
+      isDeadlineExplicit: this.#isDeadlineExplicit,
+      hasSignal: options.signal !== undefined && target.gatewayKeyMark === undefined,
+      maxDeliveryAttempts: options.maxDeliveryAttempts,
+      upload: upload?.property,
+      countsEarlierTry: earlier !== undefined && earlier.#threwAfterCancel,
+    };
+    this.#pending = (target.session ?? target.pool.client).call(order, this, earlier && earlier.#pending);
+    if (reader.isIterated) this.onAsked();
+    return true;
+  }
+
+  /** Fails a retry whose upload an earlier try has read. @param cause the error of that try, if it has failed */
+  failWithoutUpload(cause: unknown): void {
+    const text = 'a hook cannot retry a call whose upload has been read. Make a new call with a new upload.';
+    const reason = cause === undefined ? '' : ` The earlier try failed with: ${messageOf(cause)}`;
+    this.#giveUp(callFailures.uploadLost, text + reason, cause);
+  }
+
+  /** The application iterates over the answer. */
+  onAsked(): void {
+    const { reader } = this.#request;
+    if (this.#pending === undefined || this.#departure !== undefined) return;
+    if (!this.#isDeadlineExplicit) this.#stopTimer(); // a stream may take as long as it likes
+    this.#pending.expectStream();
+    this.#pending.giveCredit(Math.max(0, reader.asked - 1));
+    reader.onStream?.();
+  }
+
+  /** Cancels the try if it is still open. As after a timeout, a call with steps stays unfinished. */
+  onHookEnded(): void {
+    const text =
+      "the call was cancelled, because an 'around' hook returned or threw without waiting for 'next'";
+    this.#giveUp(ErrorCode.aborted, text, undefined, { mayCommit: false });
+  }
+
+  /** The application leaves a stream. What that has changed so far counts before its next call, or this rejects. */
+  async leave(): Promise<void> {
+    const paced = this.#pending?.paced;
+    const wasSettled = this.#isSettled;
+    this.#giveUp(ErrorCode.aborted, 'the caller stopped reading the stream');
+    // A call with steps may have failed while its reader was busy, who has to learn that steps have not run.
+    const hasFailed = this.isFinished && this.#outcome !== undefined && 'failure' in this.#outcome;
+    if (this.#departure !== undefined || this.#pending?.journal !== undefined || hasFailed) {
+      await this.result.catch((thrown: unknown) => {
+        if (thrown !== this.#departure) throw thrown;
+      });
+      return;
+    }
+    // A handler that is not at a `yield` may take long to notice.
+    if (paced === undefined || (paced === 'unchanged' && (wasSettled || this.#pending?.awaitsItem === true)))
+      return;
+    const outcome = await this.outcome;
+    if ('failure' in outcome && (paced === 'changed' || outcome.failure.code === callFailures.stateConflict))
+      throw CallError.from(outcome.failure, outcome.done, this.#request);
+  }
+
+  onAttempt(attempt: CallAttempt): void {
+    if (this.#hooked !== undefined) this.#tell('attempt', () => this.#hooked?.emit('attempt', attempt));
+  }
+
+  onLost(reason: FailoverReason): void {
+    if (!this.#isSettled) this.#tell('lost', () => this.#hooked?.emit('lost', reason));
+  }
+
+  onStream(): void {
+    if (this.#request.reader.call === this) this.#request.reader.beginStream();
+  }
+
+  onItem(value: unknown): void {
+    if (this.#request.reader.call === this) this.#request.reader.push(value);
+  }
+
+  onJournal(): void {
+    if (this.#hasDefaultTimeout) this.#restartTimer();
+  }
+
+  /** Also restarts a timer that has expired during the hold. */
+  onTimeoutHold(isHeld: boolean): void {
+    if (!isHeld && this.#hasDefaultTimeout) this.#restartTimer();
+  }
+
+  onPull(): void {
+    const pending = this.#pending;
+    const { upload } = this.#request;
+    if (pending === undefined || upload === undefined) return;
+    const onPart = (): void => {
+      if (!this.#isDeadlineExplicit) this.#restartTimer();
+    };
+    const feeding = this.context.run(() => upload.feed(pending, onPart));
+    feeding.catch((thrown: unknown) => {
+      const code = thrown instanceof TransportError ? ErrorCode.invalidArgument : ErrorCode.aborted;
+      const isTooLarge = thrown instanceof TransportError && thrown.code === 'message-size';
+      const advice = isTooLarge ? '. Split the data into smaller chunks.' : '';
+      this.#giveUp(code, `the upload failed: ${messageOf(thrown)}${advice}`, thrown);
+    });
+  }
+
+  onEnd(arrived: CallOutcome): void {
+    if (this.#outcome !== undefined) return;
+    const outcome = this.#countEarlierTries(arrived);
+    this.#outcome = outcome;
+    this.#ended?.resolve(outcome);
+    if (this.isFinished || doneOf(outcome) === true) this.#request.isUnfinished = false;
+    if (this.#isSettled) return;
+    this.#settle('result' in outcome);
+    if ('result' in outcome && this.#departure !== undefined) this.#result.reject(this.#departure);
+    else if ('result' in outcome) this.#result.resolve(outcome.result);
+    else if ('failure' in outcome) this.#reject(CallError.from(outcome.failure, outcome.done, this.#request));
+    else this.#onSaved(tokenOf({ cookie: outcome.saved, journal: outcome.journal }));
+  }
+
+  #onSaved(token: string): void {
+    const { target, input } = this.#request;
+    const rejection = rejectionOfSave(input);
+    if (target.session !== undefined) target.pool.onSaved(target.session);
+    if (rejection === undefined) this.#result.resolve(token);
+    else this.#reject(errorOfCall(this.#request, new CallError(ErrorCode.invalidArgument, rejection)));
+  }
+
+  /** This try has not run, but if it would have continued a journal, the steps of an earlier try have. */
+  #countEarlierTries(outcome: CallOutcome): CallOutcome {
+    if (!('failure' in outcome) || outcome.done !== false) return outcome;
+    const { target, method } = this.#request;
+    const held = target.session?.journal;
+    // A server that has run or blocked the call has compared it with the unfinished one.
+    const isOtherCall = outcome.failure.chosen === true || outcome.failure.code === callFailures.unfinished;
+    const mayContinue = held !== undefined && (held.method ?? method) === method && !isOtherCall;
+    return mayContinue || this.#pending?.journal !== undefined ? { ...outcome, done: undefined } : outcome;
+  }
+
+  #tell(event: string, emit: () => unknown): void {
+    this.context.run(guarded(event, emit, this.#request.target.pool.host.log));
+  }
+
+  #obey(signal: AbortSignal): void {
+    const abort = (): void => this.#giveUp(ErrorCode.aborted, 'the call was aborted', signal.reason);
+    if (signal.aborted) abort();
+    if (!this.#isSettled) (this.#listeners ??= []).push(addAbortListener(signal, abort));
+  }
+
+  #timeOut(timeoutMs: number): void {
+    const { session, status } = this.#pending ?? {};
+    const obstacle = session
+      ? this.#request.target.pool.obstacleOf(session)
+      : 'the call was still queued in the client';
+    const explanation = status?.text === undefined ? '' : `. ${status.text}`;
+    this.#giveUp(ErrorCode.timeout, `no answer after ${timeoutMs} ms: ${obstacle}${explanation}`);
+  }
+
+  /**
+   * The application need not wait until the server has said whether the call was done. With `mayCommit`, a stream ends as if its reader had
+   * left the loop.
+   */
+  #giveUp(
+    code: string,
+    text: string,
+    cause?: unknown,
+    { mayCommit } = { mayCommit: code === ErrorCode.aborted },
+  ): void {
+    if (this.#isSettled) return;
+    const { method, reader, parent, target, lastBegun, serversLost } = this.#request;
+    const message = withLosses(`${method}: ${text}`, serversLost);
+    // A retry that has not begun is done if the try before it completes.
+    const done =
+      this.#pending === undefined && lastBegun !== undefined
+        ? lastBegun.outcome.then((outcome) => doneOf(outcome) === true || undefined)
+        : this.outcome.then(doneOf);
+    const error = errorOfCall(this.#request, new CallError(code, message, { done, cause }));
+    const isStream = reader.isIterated || this.#pending?.phase === 'streaming';
+    const leaves = mayCommit && isStream && parent?.isInterrupted !== true;
+    if (!leaves || this.#pending?.journal === undefined) {
+      this.#settle();
+      this.#reject(error);
+    } else if (this.#departure === undefined) {
+      this.#departure = error;
+      reader.isCutShort = true;
+      this.#stopTimer();
+      this.#startTimer(target.pool.timeoutMs);
+    }
+    const reason = code === ErrorCode.timeout || isTimeoutError(cause) ? 'timeout' : 'cancelled';
+    if (this.#pending !== undefined) this.#pending.cancel(leaves ? reader.asked : undefined, reason);
+    else this.onEnd({ failure: { code, message }, done: lastBegun === undefined ? false : undefined });
+  }
+
+  #reject(error: CallError): void {
+    if (this.#pending?.journal !== undefined) this.#request.isUnfinished = true;
+    if (this.#request.isUnfinished) markUnfinished(error);
+    this.#result.reject(error);
+  }
+
+  #settle(isDone = false): void {
+    this.#isSettled = true;
+    this.#stopTimer();
+    for (const listener of this.#listeners ?? []) listener[Symbol.dispose]();
+    const { upload, parent, options, target, method } = this.#request;
+    if (options.key === undefined) parent?.onInnerSettled(target.pool.name, method, isDone);
+    if (upload !== undefined) this.context.run(() => upload.close(isDone));
+  }
+
+  #startTimer(timeoutMs: number): void {
+    if (timeoutMs > longestTimerMs) return;
+    const { timers } = this.#request.target.pool;
+    const isHeld = (): boolean => this.#hasDefaultTimeout && this.#pending?.status.holdsTimeout === true;
+    this.#timer = timers.setTimeout(() => {
+      if (isHeld()) return;
+      // While the event loop was blocked, an answer or progress may have arrived. It is read first.
+      const version = this.#timerVersion;
+      timers.setImmediate(() => {
+        if (!isHeld() && version === this.#timerVersion) this.#timeOut(timeoutMs);
+      });
+    }, timeoutMs);
+  }
+
+  #restartTimer(): void {
+    this.#timerVersion++;
+    this.#timer?.refresh();
+  }
+
+  #stopTimer(): void {
+    this.#timerVersion++;
+    this.#request.target.pool.timers.clearTimeout(this.#timer);
+    this.#timer = undefined;
+  }
+}
+
+/** Recognises the reason of `AbortSignal.timeout`, also from another realm. */
+function isTimeoutError(reason: unknown): boolean {
+  return typeof reason === 'object' && reason !== null && 'name' in reason && reason.name === 'TimeoutError';
+}
+
+export function doneOf(outcome: CallOutcome): boolean | undefined {
+  return 'failure' in outcome ? outcome.done : true;
+}

@@ -1,0 +1,49 @@
+import { callFailures } from '@rserpool/rpc-engine';
+import { check, checkExactOptions, milliseconds } from '@rserpool/pool/internal';
+import type { Checks } from '@rserpool/pool/internal';
+import { CallError } from '../calls/call-error.ts';
+import { invalid } from '../calls/entry-options.ts';
+import type { CallingPool } from './calling-pool.ts';
+import type { RemoteParts } from './remote-object.ts';
+import { readToken } from './session-token.ts';
+
+/** Options of {@link Sessions.session}. */
+export interface ResumeOptions {
+  /**
+   * A session token that {@link Savable.save} has returned. If the token is not genuine, calls fail with 'state-refused'. Default: a new
+   * session.
+   */
+  readonly from?: string | null | undefined;
+  /**
+   * If the session token was saved longer ago, calls fail with 'token-expired'. This can shorten the servers' limit, but not extend it.
+   * Default: the servers' `maxTokenAgeMs`.
+   */
+  readonly maxAgeMs?: number | undefined;
+}
+
+const resumeChecks: Checks<ResumeOptions> = {
+  from: check("a token from 'save'", (value) => typeof value === 'string' || value === null),
+  maxAgeMs: milliseconds,
+};
+
+/**
+ * Starts a session, or resumes the one in a token.
+ * @throws RSerPoolError invalid-argument
+ * @internal
+ */
+export function sessionOf(pool: CallingPool, given: ResumeOptions = {}): RemoteParts {
+  // Whoever passes a token or a visitor's name expects to get that session back.
+  if (typeof given === 'string') throw invalid('session: expected nothing, or { from: token }, got a string');
+  const { from, maxAgeMs = Infinity } = checkExactOptions('session', given, resumeChecks);
+  if (typeof from !== 'string') return { pool, session: pool.client.session() };
+  const { cookie, since, journal } = readToken(from) ?? {};
+  const limitMs = maxAgeMs < Number.MAX_SAFE_INTEGER ? Math.floor(maxAgeMs) : undefined;
+  const session = pool.client.session(cookie && { cookie, since, journal, maxAgeMs: limitMs });
+  const refusal = cookie
+    ? undefined
+    : new CallError(
+        callFailures.stateRefused,
+        "from: the session token is malformed. Pass the unchanged result of 'save()', or start a new session.",
+      );
+  return { pool, session, refusal };
+}

@@ -1,0 +1,11 @@
+// `rserpool/rpc/handler`: serves browser clients from a route of the application, without a registrar or a gateway.
+export type { Call } from './calls/call-types.ts';
+export type { ServerHook } from './calls/hooks.ts';
+export { CallError } from './calls/public-call-error.ts';
+export type { CallErrorHasNoSubclasses_UseCodeAndData } from './calls/public-call-error.ts';
+export { liveStream } from './server/live-stream.ts';
+export type { Step } from './steps/step-types.ts';
+export type { HandlerOptions } from './relay/handler-options.ts';
+export { handler } from './relay/handler.ts';
+export type { RouteHandler } from './relay/handler.ts';
+export { nodeListener } from './relay/node-listener.ts';

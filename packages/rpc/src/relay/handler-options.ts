@@ -1,0 +1,57 @@
+import { listOf, pick, poolName, text } from '@rserpool/pool/internal';
+import type { Checks } from '@rserpool/pool/internal';
+import { serveChecks } from '../server/serve-options.ts';
+import type { ServeOptions } from '../server/serve-options.ts';
+
+const ofServe = [
+  'methods',
+  'context',
+  'inputs',
+  'around',
+  'owner',
+  'mapItems',
+  'once',
+  'readAhead',
+  'migrate',
+  'maxStateBytes',
+  'maxTokenAgeMs',
+  'maxConcurrentCalls',
+  'maxQueuedCalls',
+  'adaptiveConcurrency',
+  'memoryBudget',
+  'maxStreams',
+  'log',
+  'environment',
+] as const;
+
+/** Options of {@link handler}. The options that it shares with `serve` have the same meaning. */
+export interface HandlerOptions<H = object, Context = never> extends Pick<
+  ServeOptions<H, Context>,
+  (typeof ofServe)[number]
+> {
+  /**
+   * A name for the service. Session tokens are bound to it: a `handler` or `serve` accepts them only with the same pool name and state
+   * key.
+   */
+  readonly pool: string;
+  /**
+   * The state key, which encrypts what browsers hold: 64 hexadecimal digits, as `openssl rand -hex 32` prints them. All instances need the
+   * same one, and requests fail with 'no-key' without it. To replace it, deploy `old,new`, then `new,old`, then `new`. Default: RSERPOOL_KEY.
+   */
+  readonly key?: string | undefined;
+  /**
+   * The origins that may call the route (CORS and CSRF checks), such as `https://shop.example`. Default: only the route's own origin,
+   * provided that it uses HTTPS, localhost or an IP address.
+   */
+  readonly origins?: readonly string[] | undefined;
+  /** Headers that hooks and handlers get as `call.meta['http.NAME']`. Default: `['authorization', 'cookie']`. */
+  readonly forwardHeaders?: readonly string[] | undefined;
+}
+
+export const handlerChecks = {
+  ...pick(serveChecks, ofServe),
+  pool: poolName,
+  key: serveChecks.key,
+  origins: listOf('origins', text),
+  forwardHeaders: listOf('names of headers', text),
+} as Checks<HandlerOptions<object, unknown>>;

@@ -1,0 +1,115 @@
+import { ErrorCode, RSerPoolError } from '@rserpool/pool';
+import { consoleLog, guardedLog, isEmptyGuard, rejectRemovedVariable } from '@rserpool/pool/internal';
+import type { Given } from '@rserpool/pool/internal';
+import { NodeHost } from '@rserpool/transport';
+import type { ApiTag } from '../calls/api-tag.ts';
+import { backgroundContext } from '../calls/background-context.ts';
+import { checkEntryOptions } from '../calls/entry-options.ts';
+import type { WithoutDroppedOptions } from '../calls/entry-options.ts';
+import { Handlers } from '../server/handlers.ts';
+import { schedulerOf } from '../server/scheduler-of.ts';
+import type {
+  Checked,
+  CheckedOptions,
+  ContextOf,
+  ServedApi,
+  StrictlyChecked,
+} from '../server/serve-types.ts';
+import { StateKeys, digest } from '../server/state-keys.ts';
+import { journalCiphers } from '../steps/journal-ciphers.ts';
+import { Callers } from './callers.ts';
+import { handlerChecks } from './handler-options.ts';
+import type { HandlerOptions } from './handler-options.ts';
+import { localClient } from './local-pool.ts';
+import { readOrigin } from './origins.ts';
+import { webRoute } from './web-route.ts';
+
+/** What `handler` returns. `connect<typeof route>` has the chosen methods. */
+export interface RouteHandler<Api = unknown> {
+  /** Handles one HTTP request of the browser client. */
+  (request: Request): Promise<Response>;
+  /** Does not exist. @internal */
+  readonly '~api'?: ApiTag<Api>;
+}
+
+/**
+ * Creates a Fetch API route that serves a class or an object to `rserpool/rpc/browser`, without a registrar or a gateway. The last segment
+ * of a request's path names the method. For `node:http`, Express or Fastify, wrap the route in {@link nodeListener}.
+ *
+ * The browser holds the session state and the journal, encrypted, so any instance of the application can resume a call. The instances
+ * need only the same state key, from the option `key` or RSERPOOL_KEY. Each call changes the state at most once, but **handlers run at
+ * least once**, so put side effects into `call.step`, and pass the step's idempotency key.
+ *
+ * The route does not authenticate callers or validate inputs by itself. Use the options `around`, `owner` and `inputs`.
+ * @throws RSerPoolError `invalid-argument` for an invalid or unknown option, or a class whose fields are not plain data. A missing state key
+ * does not throw, since a build may run without secrets; requests then fail with `no-key`.
+ * @example
+ * ```ts
+ * // In Next.js: app/api/carts/[method]/route.ts
+ * import { handler } from 'rserpool/rpc/handler';
+ *
+ * class Cart {
+ *   skus: string[] = [];
+ *
+ *   add(sku: string) {
+ *     return this.skus.push(sku);
+ *   }
+ * }
+ *
+ * export const POST = handler(Cart, { pool: 'carts', methods: ['add'] });
+ * ```
+ */
+export function handler<H extends object, Options = unknown, Schemas = unknown, Exact = unknown>(
+  handlers: H & Checked<H, Schemas, Exact>,
+  options: CheckedOptions<HandlerOptions<H, ContextOf<H>>, H, Options, Schemas> &
+    StrictlyChecked<Exact, Options> &
+    WithoutDroppedOptions,
+): RouteHandler<ServedApi<H, Options, Schemas>> {
+  const checked = checkEntryOptions<HandlerOptions<object, unknown>>('handler', options, handlerChecks, [
+    'pool',
+    'methods',
+  ]);
+  return routeOf(handlers, checked);
+}
+
+/** A server, its client and a relay, all in this process. */
+function routeOf(
+  handlers: object,
+  options: Given<HandlerOptions<object, unknown>>,
+): (request: Request) => Promise<Response> {
+  const { pool: name, origins = [], forwardHeaders = ['authorization', 'cookie'] } = options;
+  const log = guardedLog(options.log ?? consoleLog);
+  const host = backgroundContext(options).run(() => new NodeHost(log));
+  const service = new Handlers(name, handlers, options, log);
+  rejectRemovedVariable(options);
+  rejectEmptyKeyVariable(options);
+  const keys = new StateKeys(name, options);
+  const ciphers = journalCiphers(name, () => keys.keys.map(({ bytes }) => bytes));
+  const client = localClient(name, {
+    host,
+    service,
+    digest,
+    ciphers,
+    scheduler: schedulerOf(host, options),
+    sealing: service.newState && keys,
+  });
+  return webRoute({
+    pool: { name, host, client, logger: 'server', onSaved: () => undefined },
+    // A session or an owner scopes a page's key, so no header is part of it.
+    callers: new Callers({ forwardHeaders, callerHeaders: [] }, 'forwardHeaders'),
+    origins: origins.map(readOrigin),
+    hasOwners: service.hasOwners,
+    missingKeyAdvice: keys.isKeyless ? keys.advice : undefined,
+    memoryBudget: options.memoryBudget,
+  });
+}
+
+/** The usual error for an empty variable advises removing it, but a handler cannot work without a key. */
+function rejectEmptyKeyVariable({ key, environment }: HandlerOptions<object, unknown>): void {
+  const readsVariable = key === undefined && environment !== false;
+  if (readsVariable && isEmptyGuard('key', process.env['RSERPOOL_KEY']))
+    throw new RSerPoolError(
+      ErrorCode.invalidArgument,
+      "RSERPOOL_KEY: expected a value, but it is empty. Make a key with 'openssl rand -hex 32', and give all instances the same one.",
+    );
+}

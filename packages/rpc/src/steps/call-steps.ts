@@ -1,0 +1,183 @@
+import type { Journal, ServedCall } from '@rserpool/rpc-engine';
+import { CallError, errorOfCall } from '../calls/call-error.ts';
+import type { Cancellation } from '../server/cancellation.ts';
+import { runScope } from './discarded-rejections.ts';
+import { Invocation, outsideHandler } from './invocation.ts';
+import type { InvocationOwner } from './invocation.ts';
+import type { CallFacts, Source } from './running-step.ts';
+import { StatusReporter } from './status-reporter.ts';
+import { enclosingStep } from './step-context.ts';
+import type { StepContext } from './step-context.ts';
+import type { StepDefinition } from './step-execution.ts';
+import { StepLog } from './step-log.ts';
+import type { StepMonitor } from './step-monitor.ts';
+import type { Step, StepOptions } from './step-types.ts';
+import { TestChecks } from './test-checks.ts';
+import type { StepTestOptions } from './test-checks.ts';
+import { UnfinishedReport } from './unfinished-report.ts';
+
+/** Under this name, a hook can give a Call a function that runs around each step. `@rserpool/opentelemetry` does. */
+const aroundStep = Symbol.for('rserpool.aroundStep');
+type StepHook = (name: string, run: () => Promise<unknown>) => Promise<unknown>;
+
+/** How long the call's answer, or its next run, waits for the `finally` blocks of a discarded run. */
+const maxUnwindWaitMs = 1_000;
+
+/** What a method's steps depend on. */
+export interface StepSettings {
+  /** Defined under `testPool`. */
+  readonly testing: StepTestOptions | undefined;
+  readonly monitor: StepMonitor;
+}
+
+/** Invokes the handler of one call as often as its steps need it. A handler without steps is invoked once. */
+export class CallSteps implements InvocationOwner {
+  readonly served: ServedCall;
+  /** The latest invocation. */
+  invocation: Invocation | undefined;
+  /** Functions of steps that have not ended, including those of discarded runs. */
+  runningFunctions: Set<Promise<unknown>> | undefined;
+  /** Defined under `testPool`. */
+  readonly checks: TestChecks | undefined;
+  readonly #call: CallFacts;
+  readonly #cancellation: Cancellation;
+  readonly #settings: StepSettings;
+  // Created when they are needed, which for most calls is never.
+  #context: StepContext | undefined;
+  #report: UnfinishedReport | undefined;
+  #stopError: Error | undefined;
+
+  /** @param call the Call that hooks get */
+  constructor(served: ServedCall, call: CallFacts, cancellation: Cancellation, settings: StepSettings) {
+    this.served = served;
+    this.#call = call;
+    this.#cancellation = cancellation;
+    this.#settings = settings;
+    this.checks = settings.testing && new TestChecks(settings.testing);
+  }
+
+  /** Ends a handler for which nobody waits. For a stream, that is the same as being left at a `yield`. */
+  get stopError(): Error {
+    return (this.#stopError ??= Object.assign(
+      new Error('the caller has aborted the call, timed out or disconnected'),
+      {
+        name: 'AbortError',
+      },
+    ));
+  }
+
+  isStop(thrown: unknown): boolean {
+    return thrown !== undefined && thrown === this.#stopError;
+  }
+
+  /** Settles as `handle` does, or rejects earlier if a step leaves the call unfinished. */
+  async drive(handle: (invocation: Invocation) => Promise<unknown>): Promise<unknown> {
+    for (;;) {
+      const invocation = (this.invocation = new Invocation(this));
+      const result = await invocation.start(handle);
+      if (result.type === 'ended') {
+        if ('value' in result.end) return result.end.value;
+        this.#report?.onThrown(result.end.thrown);
+        throw result.end.thrown;
+      }
+      if (invocation.pendingHandler !== undefined) await this.#release(invocation.pendingHandler);
+      if (result.type === 'halted') throw result.error;
+      const { delayMs } = result;
+      if (delayMs !== undefined)
+        await new Promise<void>((resolve) => this.served.host.setTimer(delayMs, resolve));
+    }
+  }
+
+  step(name: string, action: (step: Step) => unknown, options?: StepOptions): Promise<unknown> {
+    return this.#callingInvocation().step(name, action, options);
+  }
+
+  stream(name: string, source: Source, options?: StepOptions): AsyncIterableIterator<unknown> {
+    return this.#callingInvocation().stream(name, source, options);
+  }
+
+  /** As {@link Invocation.exclude}. A hook may use anything while the handler is not running. */
+  exclude(what: string): void {
+    if (this.invocation?.isRunning === true) this.invocation.exclude(what);
+  }
+
+  openSteps(conflict: string | undefined): StepContext | Error {
+    const { served } = this;
+    const isUnwanted = this.#cancellation.hasFired && (served.departure?.items ?? 0) === 0;
+    const refusal = isUnwanted ? this.stopError.message : this.#whyNoSteps(conflict);
+    if (refusal === undefined && served.journal === undefined) served.beginJournal();
+    const { journal, method } = served;
+    if (refusal !== undefined || journal === undefined || journal.isClosed) {
+      const error = new CallError('failed', `${method}: ${refusal ?? 'the call has ended'}`);
+      // As the application's own error, it would be terminal for a step that has made this call.
+      return errorOfCall({ target: { pool: { name: this.#call.pool } }, method }, error, 'server');
+    }
+    journal.outcome = undefined;
+    this.#context ??= this.#newContext(journal);
+    this.#report ??= new UnfinishedReport(this.#context, this.#settings.monitor);
+    return this.#context;
+  }
+
+  onCancel(hasMoved: boolean): void {
+    this.#report?.onCancel(hasMoved);
+    this.invocation?.run?.onCancel(hasMoved);
+  }
+
+  /** The call has been answered. */
+  onEnd(): void {
+    this.#context?.status.stop();
+  }
+
+  #whyNoSteps(conflict: string | undefined): string | undefined {
+    if (conflict !== undefined) return `steps cannot be used in a call with ${conflict}`;
+    // A call that has a journal continues, even if the server that began it has demanded no key.
+    if (this.served.isResumable || this.served.journal !== undefined) return undefined;
+    return "a call with steps needs a session, a 'key' or a 'parent', or a retry would run its steps again. Pass '{ key }' as the call's second argument, with the same key in each retry.";
+  }
+
+  /** The handler's own Call is bound to its invocation. The Call of the hooks is shared, so there the async context decides. */
+  #callingInvocation(): Invocation {
+    const invocation = runScope.getStore();
+    if (invocation instanceof Invocation && invocation.owner === this) return invocation;
+    throw outsideHandler(this.served);
+  }
+
+  /** Deals with a handler whose run was discarded before it had ended. */
+  async #release(handlerEnded: Promise<void>): Promise<void> {
+    const unwound = new Promise<void>((resolve) => {
+      const timer = this.served.host.setTimer(maxUnwindWaitMs, resolve);
+      void handlerEnded.then(() => {
+        timer.cancel();
+        resolve();
+      });
+    });
+    this.#settings.monitor.track(unwound);
+    await unwound;
+  }
+
+  #newContext(journal: Journal): StepContext {
+    const { served } = this;
+    return {
+      served,
+      call: this.#call,
+      journal,
+      log: new StepLog(journal),
+      cancellation: this.#cancellation,
+      status: new StatusReporter(served),
+      checks: this.checks,
+      stopError: () => this.stopError,
+      runFunction: (step, run) =>
+        this.#runFunction(step, () => enclosingStep.run({ served, name: step.name }, run)),
+    };
+  }
+
+  #runFunction({ kind, name }: StepDefinition, run: () => Promise<unknown>): Promise<unknown> {
+    const hook = Reflect.get(this.#call, aroundStep) as StepHook | undefined;
+    const running = hook === undefined ? run() : hook(name, run);
+    if (kind === 'step') {
+      const functions = (this.runningFunctions ??= new Set()).add(running);
+      this.#settings.monitor.track(running, () => functions.delete(running));
+    }
+    return running;
+  }
+}

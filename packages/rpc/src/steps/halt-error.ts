@@ -1,0 +1,30 @@
+import { callFailures } from '@rserpool/rpc-engine';
+import { CallError, resumeAdvice } from '../calls/call-error.ts';
+import { isPerhapsDone } from '../server/inner-errors.ts';
+import { ReconciliationRequired } from './reconciliation.ts';
+
+const { reconciliationRequired, unfinished } = callFailures;
+
+/** The error that the caller gets when a run halts. */
+export function haltError(method: string, reason: string, cause: unknown, needsFix: boolean): CallError {
+  if (cause instanceof ReconciliationRequired) {
+    const message = `${method} needs reconciliation: ${reason}. Check which side effects its steps have had, and then abandon the call: in a session, use 'save({ abandon: true })'; without one, stop using its 'key'.`;
+    return new CallError(reconciliationRequired, message, { data: { method, ...cause.details } });
+  }
+  // A call to another pool that cannot continue blocks this one too.
+  if (cause instanceof CallError && cause.code === reconciliationRequired)
+    return new CallError(reconciliationRequired, `${method}: ${reason}`, { data: cause.data, cause });
+  const message = `${method} is unfinished (${adviceFor(cause, needsFix)}): ${reason}`;
+  return new CallError(unfinished, message, { data: { method, ...causeData(cause) }, cause });
+}
+
+/** The caller does not get the chain of causes, but its own steps must stop retrying at a 'perhaps-done' anywhere in it. */
+function causeData(cause: unknown): { cause?: string } {
+  if (isPerhapsDone(cause)) return { cause: callFailures.perhapsDone };
+  return cause instanceof CallError ? { cause: cause.code } : {};
+}
+
+function adviceFor(cause: unknown, needsFix: boolean): string {
+  if (isPerhapsDone(cause)) return 'an inner call may have run, and repeating this call would run it again';
+  return `${needsFix ? 'once the handler is fixed' : 'once the cause is resolved'}, ${resumeAdvice}`;
+}

@@ -1,0 +1,139 @@
+import { isDeepStrictEqual } from 'node:util';
+import { decodeText, sortedForm, stepKeyMark, textOfValue } from '@rserpool/rpc-engine';
+import type { EncodedValue, ServedCall } from '@rserpool/rpc-engine';
+import { Cancellation } from '../server/cancellation.ts';
+import type { ParentCall } from '../calls/parent-call.ts';
+import { digest } from '../server/state-keys.ts';
+import { cancellableParts } from './cancellable-parts.ts';
+import type { Outcome } from './step-log.ts';
+import type { StreamFunction, StreamStep } from './step-types.ts';
+
+export type Source = Parameters<StreamFunction>[1];
+/** What a step shares with its call. */
+export type CallFacts = Pick<StreamStep, 'pool' | 'method' | 'attempt' | 'meta'>;
+
+interface InnerCall {
+  readonly input: EncodedValue;
+  state: 'pending' | 'succeeded' | 'failed';
+}
+
+export function stepKeyOf(served: ServedCall, name: string): string {
+  return digest(JSON.stringify(['step', served.key, name]));
+}
+
+function isIterable(value: unknown): boolean {
+  const boxed = Object(value) as Partial<AsyncIterable<unknown> & Iterable<unknown>>;
+  return (boxed[Symbol.asyncIterator] ?? boxed[Symbol.iterator]) !== undefined;
+}
+
+/** What one attempt of a step or a source gets. It does not say `implements StreamStep`, which grows with an application's Call. */
+export class RunningStep implements ParentCall {
+  readonly pool: string;
+  readonly method: string;
+  readonly attempt: number;
+  readonly meta: CallFacts['meta'];
+  readonly name: string;
+  readonly key: string;
+  readonly keyMark = stepKeyMark;
+  readonly cancellation = new Cancellation();
+  isInterrupted = false;
+  readonly innerTimeoutMs: number | undefined;
+  readonly #served: ServedCall;
+  readonly #recorded: readonly Outcome[];
+  #parts: unknown[] | undefined;
+  /** The calls that have got the step's key, by pool and method. */
+  #innerCalls: Map<string, InnerCall> | undefined;
+
+  /** @param recorded the parts of earlier runs */
+  constructor(
+    { served, call }: { served: ServedCall; call: CallFacts },
+    name: string,
+    recorded: readonly Outcome[],
+    timeoutMs?: number,
+  ) {
+    this.innerTimeoutMs = timeoutMs;
+    this.#served = served;
+    this.#recorded = recorded;
+    ({ pool: this.pool, method: this.method, attempt: this.attempt, meta: this.meta } = call);
+    this.name = name;
+    this.key = stepKeyOf(served, name);
+  }
+
+  get parts(): unknown[] {
+    return (this.#parts ??= this.#recorded.map(({ text }) => decodeText(text)));
+  }
+
+  get hasReadParts(): boolean {
+    return this.#parts !== undefined;
+  }
+
+  get signal(): AbortSignal {
+    return this.cancellation.signal;
+  }
+
+  get innerSignal(): AbortSignal {
+    return this.cancellation.innerSignal;
+  }
+
+  get leftMs(): number {
+    return Math.max(0, Math.ceil(this.#served.remainingMs));
+  }
+
+  /** Cancels an attempt that will be repeated, here or at another server. */
+  interrupt(hasMoved = false, reason?: Error): void {
+    this.isInterrupted = true;
+    this.cancellation.fire(hasMoved, reason);
+  }
+
+  /** All calls of one method would get the same key, so a second one is allowed only as the retry of a failed one. */
+  keyOfInner(pool: string, method: string, input: EncodedValue, hasOwnKey: boolean): string {
+    if (hasOwnKey) return this.key;
+    const calls = (this.#innerCalls ??= new Map<string, InnerCall>());
+    const target = JSON.stringify([pool, method]);
+    const earlier = calls.get(target);
+    const isRetry =
+      earlier?.state === 'failed' && isDeepStrictEqual(sortedForm(earlier.input), sortedForm(input));
+    if (earlier !== undefined && !isRetry)
+      throw new TypeError(
+        `it calls '${method}' of pool '${pool}' twice, with one idempotency key. Give each call a step of its own. To retry a failed call, send the same input or use the step's option 'retries'.`,
+      );
+    calls.set(target, { input, state: 'pending' });
+    return this.key;
+  }
+
+  onInnerSettled(pool: string, method: string, hasSucceeded: boolean): void {
+    const call = this.#innerCalls?.get(JSON.stringify([pool, method]));
+    if (call !== undefined) call.state = hasSucceeded ? 'succeeded' : 'failed';
+  }
+
+  /** A client of 0.8.0 in the same process asks for this. Without an answer, it would derive another idempotency key. */
+  innerOrder(): 'sorted' {
+    return 'sorted';
+  }
+
+  /** Such a client calls this too. */
+  countInner(): void {
+    // A call with steps always counts as one with effects.
+  }
+
+  /** What the source yields beyond the recorded parts. @throws TypeError if it neither continues nor repeats those */
+  async *newParts(source: Source): AsyncGenerator {
+    let repeated = 0;
+    const isBehind = (): boolean =>
+      repeated === this.#recorded.length || (repeated === 0 && this.hasReadParts);
+    const parts = await source(this);
+    if (!isIterable(parts))
+      throw new TypeError(
+        "its source must return an iterable, such as a generator or 'response.body'. For a single value, use 'call.step'.",
+      );
+    for await (const part of cancellableParts(parts, this.signal)) {
+      if (isBehind()) yield part;
+      else if (textOfValue(part, 'part') === this.#recorded[repeated]?.text) repeated++;
+      else break;
+    }
+    if (!isBehind())
+      throw new TypeError(
+        "its source ran again, and did not repeat the recorded parts. Make the source deterministic, or read 'parts' and resume after them.",
+      );
+  }
+}

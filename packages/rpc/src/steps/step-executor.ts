@@ -1,0 +1,200 @@
+import { textOfValue } from '@rserpool/rpc-engine';
+import { redactCredentials } from '@rserpool/pool-engine';
+import { deferred, formatThrown } from '@rserpool/pool/internal';
+import { messageOf } from '../calls/call-error.ts';
+import { isTerminalError } from '../server/inner-errors.ts';
+import type { MovePolicy } from './move-policy.ts';
+import { ReconciliationRequired, checkKeyAge } from './reconciliation.ts';
+import { encodeError, plainTextOf } from './recorded-value.ts';
+import { RunningStep } from './running-step.ts';
+import type { Source } from './running-step.ts';
+import type { StepContext } from './step-context.ts';
+import { StepExecution } from './step-execution.ts';
+import type { StepDefinition, StepKind } from './step-execution.ts';
+import type { EncodedOutcome } from './step-log.ts';
+import type { Step } from './step-types.ts';
+import type { StreamCursor } from './stream-cursor.ts';
+
+/** What an executor needs from its run. */
+export interface ExecutorOwner {
+  readonly startsSteps: boolean;
+  readonly recordsOutcomes: boolean;
+  /** Halts the run unless its replay reaches every required step. */
+  verifyReplay(): Promise<void>;
+  onOutcome(name: string, outcome: EncodedOutcome): void;
+  halt(reason: string, cause?: unknown): void;
+  schedule(): void;
+}
+
+const endOfSource: EncodedOutcome = { kind: 'end', text: textOfValue(undefined, 'end') };
+
+/**
+ * Runs the functions of one run's steps and sources. A function starts only when the caller holds the journal so far, and the reader has
+ * asked for what follows all items so far.
+ */
+export class StepExecutor {
+  readonly #context: StepContext;
+  readonly #cursor: StreamCursor;
+  readonly #moves: MovePolicy;
+  readonly #run: ExecutorOwner;
+  /** The executions that have started and not ended. Each promise resolves at the end. */
+  readonly #active = {
+    step: new Map<StepExecution, Promise<void>>(),
+    source: new Map<StepExecution, Promise<void>>(),
+  };
+
+  constructor(context: StepContext, cursor: StreamCursor, moves: MovePolicy, run: ExecutorOwner) {
+    this.#context = context;
+    this.#cursor = cursor;
+    this.#moves = moves;
+    this.#run = run;
+  }
+
+  get hasActiveSteps(): boolean {
+    return this.#active.step.size > 0;
+  }
+
+  /** No step or source is running that a new run would have to start again. */
+  get isIdle(): boolean {
+    return !this.hasActiveSteps && this.active('source').every(({ isCancelled }) => isCancelled);
+  }
+
+  /** A browser client may end this run now, and continue the call elsewhere. */
+  get canMove(): boolean {
+    return this.isIdle && this.#moves.allowsMove;
+  }
+
+  /** When each active step ends, by its name. */
+  get stepEndings(): Map<string, Promise<void>> {
+    return new Map(Array.from(this.#active.step, ([{ definition }, ended]) => [definition.name, ended]));
+  }
+
+  active(kind: StepKind): StepExecution[] {
+    return [...this.#active[kind].keys()];
+  }
+
+  startStep(definition: StepDefinition, action: (step: Step) => unknown): void {
+    void this.#execute(this.#newExecution(definition), async (step) => await action(step));
+  }
+
+  /** The source produces one part, and another for each `demand()` of the returned execution. */
+  startSource(definition: StepDefinition, source: Source): StepExecution {
+    const { name } = definition;
+    const execution = this.#newExecution(definition);
+    void this.#execute(execution, async (step) => {
+      const { signal } = step;
+      for await (const part of step.newParts(source)) {
+        if (signal.aborted) break;
+        const text = plainTextOf(part, 'part');
+        const demanded = execution.pause();
+        if (!step.hasReadParts) this.#context.checks?.onRepeatingSource(name);
+        this.#run.onOutcome(name, { kind: 'part', text });
+        await demanded;
+        if (step.cancellation.hasFired) break;
+      }
+    });
+    return execution;
+  }
+
+  #newExecution(definition: StepDefinition): StepExecution {
+    const context = this.#context;
+    const { served, log, status } = context;
+    const { name, kind, options } = definition;
+    // Read before this run records its own start.
+    const earlierStart = log.hasStarted(name) ? { atMs: log.startedAtMs(name) } : undefined;
+    const execution: StepExecution = new StepExecution(definition, {
+      served,
+      newAttempt(isRetry) {
+        if (isRetry) checkKeyAge(served, definition, log.startedAtMs(name));
+        else if (earlierStart !== undefined) checkKeyAge(served, definition, earlierStart.atMs);
+        return new RunningStep(
+          context,
+          name,
+          [...log.outcomesOf(name)],
+          kind === 'step' ? options.timeoutMs : undefined,
+        );
+      },
+      onStateChange: () => status.setHold(execution, execution.hasOwnTimeLimit),
+      onRetry: (reason, delayMs) =>
+        served.host.log('warn', 'step retried', {
+          text: redactCredentials(reason),
+          method: served.method,
+          step: name,
+          delayMs,
+        }),
+    });
+    return execution;
+  }
+
+  async #execute(execution: StepExecution, action: (step: RunningStep) => Promise<unknown>): Promise<void> {
+    const { definition } = execution;
+    const { status } = this.#context;
+    this.#moves.onStepOpen();
+    await this.#whenAllowed(definition);
+    if (!this.#run.startsSteps) return;
+    const ended = deferred();
+    this.#active[definition.kind].set(execution, ended.promise);
+    status.onStepStart(definition);
+    try {
+      const outcome = await this.#outcomeOf(execution, action);
+      if (outcome !== undefined) this.#run.onOutcome(definition.name, outcome);
+    } catch (thrown) {
+      await this.#onFailure(definition, thrown);
+    }
+    status.onStepEnd(definition);
+    this.#active[definition.kind].delete(execution);
+    this.#moves.onStepEnd();
+    ended.resolve();
+    this.#run.schedule();
+  }
+
+  /** Records that a step starts, and waits until the caller holds that record. */
+  async #whenAllowed({ kind, name }: StepDefinition): Promise<void> {
+    const { journal, log } = this.#context;
+    const { items, itemsToAwait } = this.#cursor;
+    // The journal names a step exactly if it may have run, so the reader has to ask first.
+    if (kind === 'step' && journal.taken < itemsToAwait) await this.#cursor.whenRead();
+    if (log.requiredSteps.size > 0) await this.#run.verifyReplay();
+    if (!this.#run.startsSteps) return;
+    if (kind === 'step') log.onReached(name, items);
+    log.onStarted(name, Date.now());
+    await new Promise<void>((resolve) => {
+      journal.whenHeld(itemsToAwait, this.canMove, resolve);
+      if (journal.isSettling) this.#run.schedule();
+    });
+  }
+
+  /** @returns undefined if the outcome must not be recorded @throws what leaves the step without an outcome */
+  async #outcomeOf(
+    execution: StepExecution,
+    action: (step: RunningStep) => Promise<unknown>,
+  ): Promise<EncodedOutcome | undefined> {
+    const { definition } = execution;
+    try {
+      const value = await execution.run((step) => this.#context.runFunction(definition, () => action(step)));
+      if (!this.#isOutcomeValid(execution)) return undefined;
+      return definition.kind === 'step' ? { kind: 'value', text: plainTextOf(value, 'result') } : endOfSource;
+    } catch (thrown) {
+      if (!this.#isOutcomeValid(execution)) return undefined;
+      if (!isTerminalError(thrown)) throw thrown;
+      return encodeError(thrown);
+    }
+  }
+
+  /** A function that has noticed its cancellation may return early, or turn the abort into a CallError. */
+  #isOutcomeValid(execution: StepExecution): boolean {
+    const mayHaveNoticed = execution.observesSignal || this.#context.cancellation.isObserved;
+    return this.#run.recordsOutcomes && !(execution.isCancelled && mayHaveNoticed);
+  }
+
+  async #onFailure({ kind, name }: StepDefinition, thrown: unknown): Promise<void> {
+    if (thrown instanceof ReconciliationRequired) {
+      this.#run.halt(thrown.message, thrown);
+      return;
+    }
+    const { host, method, key } = this.#context.served;
+    host.log('error', 'step threw', { text: formatThrown(thrown), method, step: name, key });
+    if (kind === 'source') await this.#cursor.whenRead(); // the reader may leave before it gets to the failure
+    this.#run.halt(`step '${name}': ${messageOf(thrown)}`, thrown);
+  }
+}
