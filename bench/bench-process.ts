@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 
 /** A program of a benchmark in its own process. With BENCH_CPU_PROF=<directory> it leaves a profile there when it exits. */
 export class BenchProcess {

@@ -23,7 +23,7 @@ export default {
         ':matches(ImportExpression, ExportNamedDeclaration, ExportAllDeclaration)[source.value=/^(node:)?child_process$/]',
         'CallExpression > Literal[value=/^(node:)?child_process$/]',
       ],
-      'Start processes through @rserpool/transport/child-process.',
+      'Start processes through @rserpool/runtime/child-process.',
     ),
     'no-polling-loop': forbid(
       [':matches(WhileStatement, DoWhileStatement) CallExpression[callee.name=/^(setTimeout|sleep)$/]'],

@@ -1,5 +1,5 @@
-// Stands in for the modules `real-time.ts` when Vitest loads the sources, so that our own tests can fake the library's time.
-// The build has the real modules, which test/runtimes checks.
+// Stands in for `real-time.ts` of @rserpool/runtime when Vitest loads the sources, so that our own tests can fake the library's time.
+// The build has the real module, which test/runtimes checks.
 type TimerName = `${'set' | 'clear'}${'Timeout' | 'Interval' | 'Immediate'}`;
 
 function present(name: TimerName): (...args: unknown[]) => unknown {

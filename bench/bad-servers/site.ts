@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '@rserpool/testkit';
 import { until } from '@rserpool/testkit/until';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import { Registrar, silent } from 'rserpool';
 import { connect } from 'rserpool/rpc';
 import { BenchProcess } from '../bench-process.ts';

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { freePorts } from '@rserpool/testkit';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import { BenchProcess } from '../bench-process.ts';
 import { loopback, onTwoHosts, withoutKoffi } from '../hosts.ts';
 import type { Hosts } from '../hosts.ts';

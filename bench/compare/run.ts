@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '@rserpool/testkit';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import { build } from 'esbuild';
 import { BenchProcess } from '../bench-process.ts';
 import { cpuMsOf } from '../measures.ts';

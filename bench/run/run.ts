@@ -9,7 +9,7 @@ import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { missingSshd, Sshd } from '@rserpool/testkit/sshd';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import { cpuMsOf, median } from '../measures.ts';
 
 const { values } = parseArgs({

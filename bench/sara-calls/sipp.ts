@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 
 function message(lines: readonly string[], hasAudio: boolean): string {
   const description = ['v=0', 'o=- 1 1 IN IP4 [local_ip]', 's=-', 'c=IN IP4 [local_ip]', 't=0 0'];

@@ -13,7 +13,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import type { Summary } from '@rserpool/simulator';
 import { freePorts } from '@rserpool/testkit';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import { RandomStream } from '@rserpool/virtual-network';
 import { PoolElement, silent } from 'rserpool';
 import { host, listen, registrar, rserpool } from '../gateway/programs.ts';

@@ -11,7 +11,7 @@ import { dirname } from 'node:path';
 import type { Plugin } from 'esbuild';
 
 const barrels =
-  /[\\/]packages[\\/](wire|pool-engine|transport|sctp|pool|rpc-engine)[\\/]src[\\/](.+[\\/])?(index|engine|internal)\.ts$/;
+  /[\\/]packages[\\/](runtime|wire|pool-engine|transport|sctp|pool|rpc-engine)[\\/]src[\\/](.+[\\/])?(index|engine|internal)\.ts$/;
 const namedReExport = /^export \{([^}]*)\} from ('[^']+');/gm;
 const comments = /\/\*[^]*?\*\/|\/\/.*/g;
 const virtualModule = /\.re-export-\d+$/;

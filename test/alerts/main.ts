@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { whyNoNetworks } from '@rserpool/testkit/lan';
 import { missingProgram } from '@rserpool/testkit/needs';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import { build } from 'esbuild';
 import { integerFrom, readOptions, refuse } from '../../scripts/command-line.ts';
 import { linkPackages } from '../packed-library.ts';

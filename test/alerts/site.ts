@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Lan } from '@rserpool/testkit/lan';
 import type { Machine } from '@rserpool/testkit/lan';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import { Host, probesPort } from './host.ts';
 import type { Program } from './host.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Subprocess } from '@rserpool/transport/subprocess';
+import type { Subprocess } from '@rserpool/runtime/subprocess';
 
 const attemptMs = 20_000;
 /** Only ends a wave that hangs. */

@@ -1,4 +1,4 @@
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import type { Tally } from './caller.ts';
 import { step, until } from './steps.ts';
 

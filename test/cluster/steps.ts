@@ -1,7 +1,7 @@
 // What every scenario of the cluster is made of: commands, daemons, waits, and the manual's own steps.
 import { appendFileSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 
 /** Generous, for a machine that is busy with other work. */
 const limitMs = 240_000;

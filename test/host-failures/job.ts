@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Subprocess } from '@rserpool/transport/subprocess';
+import type { Subprocess } from '@rserpool/runtime/subprocess';
 import type { ClientOptions, Log } from 'rserpool';
 import type { Host } from './host.ts';
 

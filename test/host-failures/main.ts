@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { whyNoNetworks } from '@rserpool/testkit/lan';
 import { missingProgram } from '@rserpool/testkit/needs';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import { integerFrom, readOptions, refuse } from '../../scripts/command-line.ts';
 import { conditions } from './conditions.ts';
 import { bundlePrograms, bundleSweep, makeSecrets, root } from './install.ts';

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Lan } from '@rserpool/testkit/lan';
 import type { Machine } from '@rserpool/testkit/lan';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import { Registrar, silent } from 'rserpool';
 import { Host } from './host.ts';
 import { Job } from './job.ts';

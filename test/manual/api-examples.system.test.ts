@@ -19,9 +19,12 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /** The declarations that must have an example, by the file or folder below `packages` that holds them. */
 const mainDeclarations = {
-  'rserpool/src/calls': ['serve', 'connect', 'testPool', 'CallError', 'step', 'stream'],
-  'rserpool/src/relay': ['handler'],
-  'rserpool/src/browser': ['connect'],
+  'rpc/src/calls': ['CallError', 'step', 'stream'],
+  'rpc/src/server': ['serve'],
+  'rpc/src/client': ['connect'],
+  'rpc/src/testing': ['testPool'],
+  'rpc/src/relay': ['handler'],
+  'rpc/src/browser': ['connect'],
   'pool/src': ['RSerPoolError', 'PolicyModule', 'SecurityOptions'],
   'pool/src/registrar': ['start'],
   'pool/src/pool-element': ['register', 'drain', 'ServedSession'],

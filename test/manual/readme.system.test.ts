@@ -1,7 +1,7 @@
 // Runs the complete programs of the README and of the page on steps, and the latter's class in processes of which one is killed.
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import { transformSync } from 'esbuild';
 import { Registrar, connect, silent } from 'rserpool/rpc';
 import { expect, onTestFinished, test } from 'vitest';

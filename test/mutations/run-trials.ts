@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import ts from 'typescript';
 import { mutate } from './mutation.ts';
 import type { MutationSuite } from './suites.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { freePorts } from '@rserpool/testkit';
 import { builtRelease, lastRelease } from '@rserpool/testkit/releases';
 import { until } from '@rserpool/testkit/until';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import { bundleClient } from './tab.ts';
 
 async function startNginx(folder: string, name: string, servers: string): Promise<Subprocess> {

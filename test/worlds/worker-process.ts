@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 
 /** A process that answers one task after the other: `process.on('message', (task) => process.send(answer))`. */
 export class WorkerProcess<Task extends object, Answer> {

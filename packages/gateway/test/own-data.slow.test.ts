@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { CliProcess, endAll } from '@rserpool/testkit/cli-process';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import { requestType } from '@rserpool/rpc/internal';
 import { connect } from 'rserpool/rpc';
 import { afterEach, describe, expect, onTestFinished, test } from 'vitest';

@@ -1,7 +1,7 @@
 // Starts and loads an application with a small heap.
 import { randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import { requestType } from '@rserpool/rpc/internal';
 import { connect, type Pool } from 'rserpool/rpc';
 import { expect, onTestFinished } from 'vitest';

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { connect } from 'node:tls';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import { preSharedKeyTls } from 'rserpool';
 import { startInSlurm } from '../src/client/slurm.ts';
 import { runJobs } from '../src/run-jobs.ts';

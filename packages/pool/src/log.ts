@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
 import type { LogLevel } from '@rserpool/pool-engine';
-import { performance, printToConsole } from '@rserpool/transport';
+import { performance, printToConsole } from '@rserpool/runtime';
 import { idText } from '@rserpool/wire';
 import { addressText } from './network/address.ts';
 

@@ -1,5 +1,5 @@
 import type { Host } from '@rserpool/pool-engine';
-import { clearTimeout, onAbort, setImmediate, setTimeout, sleep } from '@rserpool/transport';
+import { clearTimeout, onAbort, setImmediate, setTimeout, sleep } from '@rserpool/runtime';
 import { ErrorCode, RSerPoolError } from './rserpool-error.ts';
 /** A promise with the functions that settle it; Node 20 has no Promise.withResolvers. */
 export interface Deferred<T> {

@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import { onTestFinished } from 'vitest';
 
 /** A program of `processes/`, run by Node against the built packages, as a user's would be. It is killed after the test. */

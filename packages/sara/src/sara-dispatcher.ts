@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { isIP } from 'node:net';
 import { NodeHost, silent } from '@rserpool/pool';
-import { eventLoopMeter } from '@rserpool/transport';
+import { eventLoopMeter } from '@rserpool/runtime';
 import { questions } from './availability/probe-lines.ts';
 import { probeIntervalMs } from './availability/server-health.ts';
 import type { Health, HealthOptions } from './availability/server-health.ts';

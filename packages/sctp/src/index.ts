@@ -12,7 +12,7 @@ export { UdpLink } from './link/udp-link.ts';
 export type { UdpLinkOptions } from './link/udp-link.ts';
 export { conventionsBeside, registeredUdpPort } from './link/udp-ports.ts';
 export type { PeerUdpPorts, UdpPortConvention } from './link/udp-ports.ts';
-export { IncomingQueue } from './socket/incoming-queue.ts';
+export { IncomingQueue } from '@rserpool/runtime';
 export type { Peer } from './socket/peer.ts';
 export { SctpSocket } from './socket/sctp-socket.ts';
 export type { BindOptions, SocketConnectOptions, SocketOptions } from './socket/sctp-socket.ts';

@@ -1,8 +1,7 @@
 // Failures of the host that Node reports nowhere, or only for each packet.
 import { closeSync, openSync } from 'node:fs';
 import { devNull } from 'node:os';
-import { beginsEpisode } from '@rserpool/sctp/internal';
-import { sleep } from './real-time.ts';
+import { beginsEpisode, sleep } from '@rserpool/runtime';
 import type { TransportLog } from './transport-log.ts';
 
 const checkIntervalMs = 1_000;

@@ -1,26 +1,13 @@
-export {
-  AsyncContext,
-  beginsEpisode,
-  compatibilityAdvice,
-  copyMessageData,
-  emitWarning,
-  EventDispatcher,
-  Inbox,
-  LateSends,
-  onAbort,
-  printToConsole,
-} from '@rserpool/sctp/internal';
-export { IncomingQueue, NodeHost, addressesFor } from '@rserpool/sctp';
+export { compatibilityAdvice, copyMessageData } from '@rserpool/sctp/internal';
+export { NodeHost, addressesFor } from '@rserpool/sctp';
 export * from './host-failures.ts';
 export * from './limits.ts';
-export { eventLoopMeter, processorMeter } from './load-meters.ts';
 export { AbortiveClose } from './linux/abortive-close.ts';
 export { AddressAnnouncer } from './linux/address-announcer.ts';
 export { BroadcastSocket } from './linux/broadcast-socket.ts';
 export { FrameSocket, virtualHeaderBytes } from './linux/frame-socket.ts';
 export type { FilterInstruction } from './linux/frame-socket.ts';
 export { RawTcpSender } from './linux/raw-tcp-sender.ts';
-export * from './real-time.ts';
 export * from './tcp/tcp-transport.ts';
 export * from './tcp/tls-options.ts';
 export { certificatesIn, handshakeRefusals } from './tcp/tls-peer.ts';

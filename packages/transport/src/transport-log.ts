@@ -1,6 +1,6 @@
 import type { Host, LogLevel } from '@rserpool/pool-engine';
+import { setTimeout } from '@rserpool/runtime';
 import { maxLogEntriesPerSecond } from './limits.ts';
-import { setTimeout } from './real-time.ts';
 
 /** Receives events that no handler gets: refused connections, and the reasons why associations went down. */
 export type TransportLog = Host['log'];

@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url';
 import type { MessageTransport } from '@rserpool/wire';
 import { lacks, missingPosix } from '@rserpool/testkit/needs';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { Subprocess } from '../src/subprocess/subprocess.ts';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import { TcpTransport } from '../src/tcp/tcp-transport.ts';
 import { EchoEndpoint, Notes, message, withHonest } from './support/echo-endpoint.ts';
 import { RawPeer, dataFrame } from './support/raw-peer.ts';

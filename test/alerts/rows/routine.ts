@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync, truncateSync, writeFileSync } from 'node:fs';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import type { Observer } from '../observer.ts';
 import type { Rows } from '../row.ts';
 import type { Site } from '../site.ts';

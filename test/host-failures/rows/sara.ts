@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readStatus } from '@rserpool/sara';
-import type { Subprocess } from '@rserpool/transport/subprocess';
+import type { Subprocess } from '@rserpool/runtime/subprocess';
 import type { Job } from '../job.ts';
 import { addressOf, joinPool, resolveProgram } from '../peers/pool.ts';
 import { startCamera, watchCamera } from '../peers/rtsp.ts';

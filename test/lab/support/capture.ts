@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 
 /** Beside the log of the scenario, so that it can be read afterwards. */
 export const captureFile = `/job/${basename(process.argv[1] ?? '', '.mjs')}.pcapng`;

@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import type { Command, PeerEvent, PeerOptions } from './peer-protocol.ts';
 import { kernelPlace, ourPlace } from './two-hosts.ts';
 import type { Place } from './two-hosts.ts';

@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 
 /** Runs a program, and records its output. */
 export class Program {

@@ -2,7 +2,7 @@ import { open } from 'node:fs/promises';
 import type { Log } from '@rserpool/pool';
 import { type HostAndPort, type HttpServer, hostAndPortText } from '@rserpool/pool/internal';
 import { SaraDispatcher } from '@rserpool/sara';
-import { LogFile } from '@rserpool/transport/log-file';
+import { LogFile } from '@rserpool/runtime/log-file';
 import { idText } from '@rserpool/wire';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';

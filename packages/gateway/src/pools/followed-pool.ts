@@ -4,7 +4,7 @@ import type { PolicyDefinition, PoolMember } from '@rserpool/pool-engine';
 import { ErrorCode, NodeHost, PoolUser, RSerPoolError, silent } from '@rserpool/pool';
 import type { Log, PoolUserEvent, PoolUserOptions } from '@rserpool/pool';
 import { guardedLog, milliseconds, policiesCheck } from '@rserpool/pool/internal';
-import { AsyncContext, onAbort } from '@rserpool/transport';
+import { AsyncContext, onAbort } from '@rserpool/runtime';
 import type { Labels } from '@rserpool/wire';
 import { type Balance, Balancer, defaultDrainMs, type Failure } from '../engines/balancer.ts';
 import { type Server, serversOf } from '../engines/server.ts';

@@ -1,5 +1,5 @@
 import type { Log } from '@rserpool/pool';
-import { LogFile } from '@rserpool/transport/log-file';
+import { LogFile } from '@rserpool/runtime/log-file';
 import { invalid, messageOf } from '../gateway-error.ts';
 
 /** The file of `--access-log`. */

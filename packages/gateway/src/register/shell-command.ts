@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { stripVTControlCharacters } from 'node:util';
-import { startProcess } from '@rserpool/transport/child-process';
+import { startProcess } from '@rserpool/runtime/child-process';
 
 /** Of a long output, the start and the end are kept: a program's own error tends to come first, and an interpreter's last. */
 const headLength = 60;

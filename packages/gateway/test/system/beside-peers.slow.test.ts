@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { freePorts } from '@rserpool/testkit';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import { expect, onTestFinished, test } from 'vitest';
 import { host, poolOf } from '../pools.ts';
 

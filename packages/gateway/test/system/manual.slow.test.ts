@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { Lan, whyNoNetworks } from '@rserpool/testkit/lan';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
-import type { Subprocess } from '@rserpool/transport/subprocess';
+import type { Subprocess } from '@rserpool/runtime/subprocess';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { block, line, Shell } from './manual.ts';
 

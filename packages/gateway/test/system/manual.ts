@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Lan, type Machine } from '@rserpool/testkit/lan';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import { onTestFinished } from 'vitest';
 
 /** docs/tools/proxy.md, and the page that continues it. */

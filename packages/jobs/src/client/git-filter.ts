@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { failureOf, runProcessSync } from '@rserpool/transport/child-process';
+import { failureOf, runProcessSync } from '@rserpool/runtime/child-process';
 import { messageOf } from '../errors.ts';
 
 /**

@@ -1,7 +1,7 @@
 // Many programs do not notice that they could not write. So what a process leaves counts only if its disk had room all the time.
 import { lstatSync, rmdirSync, rmSync, statfsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { runProcess, runProcessSync } from '@rserpool/transport/child-process';
+import { runProcess, runProcessSync } from '@rserpool/runtime/child-process';
 
 /** A disk with less counts as full. */
 const leastFreeBytes = 65_536;

@@ -1,6 +1,6 @@
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { outputOf } from '@rserpool/transport/child-process';
+import { outputOf } from '@rserpool/runtime/child-process';
 import { ConversationEnd, environmentSchema, parseText } from '../conversation.ts';
 import type { InputFile } from '../conversation.ts';
 import { restoreLayout, withoutLinked } from '../file-tree.ts';

@@ -1,5 +1,5 @@
 import type { Writable } from 'node:stream';
-import { startProcess } from '@rserpool/transport/child-process';
+import { startProcess } from '@rserpool/runtime/child-process';
 
 /** Time between SIGTERM and SIGKILL. */
 export const graceMs = 2_000;

@@ -3,7 +3,7 @@ import { Socket } from 'node:net';
 import { constants as system } from 'node:os';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import { runProcessSync, startProcess } from '@rserpool/transport/child-process';
+import { runProcessSync, startProcess } from '@rserpool/runtime/child-process';
 import { hasProcessTable } from './process-table.ts';
 import { withStartUp } from './start-up.ts';
 

@@ -1,5 +1,5 @@
 // What `ps` and `lsof` report about a process group, for systems without /proc. macOS comes with both programs.
-import { outputOf } from '@rserpool/transport/child-process';
+import { outputOf } from '@rserpool/runtime/child-process';
 import type { Activity } from './process-table.ts';
 
 const timeoutMs = 30_000;

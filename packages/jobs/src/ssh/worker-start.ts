@@ -1,6 +1,6 @@
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { startProcess } from '@rserpool/transport/child-process';
+import { startProcess } from '@rserpool/runtime/child-process';
 import { printable } from '@rserpool/wire';
 import { Wakeup } from '../client/wakeup.ts';
 import { environmentOf, kill, processIds, stateOf } from '../element/process-table.ts';

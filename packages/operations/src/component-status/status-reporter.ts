@@ -3,7 +3,7 @@ import type { Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { hostname } from 'node:os';
 import type { Log, PoolUser } from '@rserpool/pool';
-import { beginsEpisode } from '@rserpool/transport';
+import { beginsEpisode } from '@rserpool/runtime';
 import {
   type ComponentAssociation,
   ComponentGroup,

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import { nextTick } from '@rserpool/transport';
+import { nextTick } from '@rserpool/runtime';
 import { addressText } from '../network/address.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { isOwnHost } from './own-host.ts';

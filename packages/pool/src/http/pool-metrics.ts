@@ -1,5 +1,5 @@
 import type { Pool } from '@rserpool/pool-engine';
-import { performance } from '@rserpool/transport';
+import { performance } from '@rserpool/runtime';
 import { idText, type PoolHandle, poolHandleText, serverStates } from '@rserpool/wire';
 import type { Registrar } from '../registrar/registrar.ts';
 import type { MetricRegistry, Sample } from './metric-registry.ts';

@@ -1,4 +1,4 @@
-import { nextTurn, performance, setTimeout } from '@rserpool/transport';
+import { nextTurn, performance, setTimeout } from '@rserpool/runtime';
 import { poolHandleText, serverStatus } from '@rserpool/wire';
 import { jsonText } from './json-text.ts';
 import type { Registrar } from '../registrar/registrar.ts';

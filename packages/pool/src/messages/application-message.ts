@@ -1,6 +1,7 @@
 import { messageOverheadBytes } from '@rserpool/pool-engine';
 import type { Association, Message } from '@rserpool/pool-engine';
-import { copyMessageData, Inbox } from '@rserpool/transport';
+import { Inbox } from '@rserpool/runtime';
+import { copyMessageData } from '@rserpool/transport';
 import { textFromBytes } from '@rserpool/wire';
 import { wrongArgument } from '../options/check-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';

@@ -17,7 +17,7 @@ import type {
   Place,
   TransportPort,
 } from '@rserpool/pool-engine';
-import { AsyncContext } from '@rserpool/transport';
+import { AsyncContext } from '@rserpool/runtime';
 import type { TransportTiming } from '@rserpool/transport';
 import type { IpAddress, MessageTransport, Profile } from '@rserpool/wire';
 import { WellKnownPort, addressText, hasNames, lookUpHost, parseAddress, wrongAddress } from './address.ts';

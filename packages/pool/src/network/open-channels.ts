@@ -1,5 +1,5 @@
 import type { Channel, ChannelAcceptor, ChannelConnector, ChannelHandler } from '@rserpool/pool-engine';
-import { queueMicrotask } from '@rserpool/transport';
+import { queueMicrotask } from '@rserpool/runtime';
 
 /**
  * Accepts connections before the engine exists: a port must be bound before the engine can announce it. Until then

@@ -1,5 +1,5 @@
 // Warnings about the way in which a program uses the library. They go to the process, not to a component's log.
-import { emitWarning } from '@rserpool/transport';
+import { emitWarning } from '@rserpool/runtime';
 
 /** The warnings that were given. Tests clear it. */
 export const warned = new Set<string>();

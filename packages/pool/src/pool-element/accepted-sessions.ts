@@ -1,6 +1,6 @@
 import { SharedPlaces } from '@rserpool/pool-engine';
 import type { Host } from '@rserpool/pool-engine';
-import { nextTurn } from '@rserpool/transport';
+import { nextTurn } from '@rserpool/runtime';
 import type { ServedSession } from './served-session.ts';
 import { limitClosing } from './session-drain.ts';
 

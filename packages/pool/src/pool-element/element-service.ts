@@ -1,5 +1,5 @@
 import type { PoolElementEvent } from '@rserpool/pool-engine';
-import { sleep } from '@rserpool/transport';
+import { sleep } from '@rserpool/runtime';
 import { reasonText, serverStatus } from '@rserpool/wire';
 import type { ElementDescription, Labels, ServerStatus, ServiceState } from '@rserpool/wire';
 import { wrongArgument } from '../options/check-options.ts';

@@ -1,6 +1,6 @@
 import { redactCredentials } from '@rserpool/pool-engine';
 import type { Host } from '@rserpool/pool-engine';
-import { sleep } from '@rserpool/transport';
+import { sleep } from '@rserpool/runtime';
 import { deferred } from '../waiting.ts';
 import { formatThrown } from '../format-thrown.ts';
 

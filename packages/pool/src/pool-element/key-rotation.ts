@@ -2,7 +2,7 @@
 // when that is removed.
 import type { CookieSeal, ServedSessionOptions } from '@rserpool/pool-engine';
 import { resealedCookie } from '@rserpool/pool-engine/internal';
-import { clearInterval, onAbort, setInterval } from '@rserpool/transport';
+import { clearInterval, onAbort, setInterval } from '@rserpool/runtime';
 import { poolHandleText } from '@rserpool/wire';
 import { formatThrown } from '../format-thrown.ts';
 import type { Security } from '../security/security.ts';

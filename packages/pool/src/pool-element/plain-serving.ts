@@ -6,8 +6,7 @@ import type {
   ServedSessionHandler,
   StateParts,
 } from '@rserpool/pool-engine';
-import { LateSends } from '@rserpool/transport';
-import type { Inbox } from '@rserpool/transport';
+import { type Inbox, LateSends } from '@rserpool/runtime';
 import { formatThrown } from '../format-thrown.ts';
 import { applicationMessage, incomingMessages } from '../messages/application-message.ts';
 import type { ApplicationMessage } from '../messages/application-message.ts';

@@ -1,4 +1,4 @@
-import { AsyncContext } from '@rserpool/transport';
+import { AsyncContext } from '@rserpool/runtime';
 import type { Policy } from '@rserpool/wire';
 import { guardedLog } from '../guarded.ts';
 import { consoleLog } from '../log.ts';

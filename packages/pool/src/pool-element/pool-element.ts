@@ -7,7 +7,7 @@ import type {
   PoolElementEvent,
   PoolElementState,
 } from '@rserpool/pool-engine';
-import { AsyncContext, EventDispatcher, sleep } from '@rserpool/transport';
+import { AsyncContext, EventDispatcher, sleep } from '@rserpool/runtime';
 import { poolHandle, reasonText, serverStatus } from '@rserpool/wire';
 import type { ElementDescription, Policy, ServerStatus } from '@rserpool/wire';
 import {

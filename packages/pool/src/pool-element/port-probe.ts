@@ -1,6 +1,6 @@
 import { createSocket } from 'node:dgram';
 import { connect } from 'node:net';
-import { setImmediate, setTimeout } from '@rserpool/transport';
+import { setImmediate, setTimeout } from '@rserpool/runtime';
 import type { IpAddress } from '@rserpool/wire';
 import { addressText } from '../network/address.ts';
 

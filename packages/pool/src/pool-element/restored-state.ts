@@ -1,5 +1,5 @@
 import type { CookieOrigin, StateParts, StateRefusal } from '@rserpool/pool-engine';
-import type { EventDispatcher } from '@rserpool/transport';
+import type { EventDispatcher } from '@rserpool/runtime';
 import type { ServedSessionEvents } from './served-session-types.ts';
 
 interface StateOwner {

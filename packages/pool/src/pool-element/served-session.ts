@@ -7,7 +7,7 @@ import type {
   ServedSessionHandler,
   StateParts,
 } from '@rserpool/pool-engine';
-import { AsyncContext, EventDispatcher } from '@rserpool/transport';
+import { AsyncContext, EventDispatcher } from '@rserpool/runtime';
 import { WireEncodeError } from '@rserpool/wire';
 import type { PoolElementParameter } from '@rserpool/wire';
 import { addressText } from '../network/address.ts';

@@ -8,7 +8,7 @@ import type {
   ServedSessionOptions,
   StateParts,
 } from '@rserpool/pool-engine';
-import type { EventDispatcher, Inbox } from '@rserpool/transport';
+import type { EventDispatcher, Inbox } from '@rserpool/runtime';
 import type { ApplicationMessage } from '../messages/application-message.ts';
 import type { OrUndefined } from '../options/check-options.ts';
 import type { Deferred } from '../waiting.ts';

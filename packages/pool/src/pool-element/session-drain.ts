@@ -1,5 +1,5 @@
 import type { Host, Timer } from '@rserpool/pool-engine';
-import { nextTurn } from '@rserpool/transport';
+import { nextTurn } from '@rserpool/runtime';
 import type { ServedSession } from './served-session.ts';
 import { deferred, spread, waitAtMost } from '../waiting.ts';
 

@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import type { PoolElementState } from '@rserpool/pool-engine';
-import { clearInterval, setInterval } from '@rserpool/transport';
+import { clearInterval, setInterval } from '@rserpool/runtime';
 import type { ElementDescription, Policy, Transport } from '@rserpool/wire';
 import { deferred } from '../waiting.ts';
 import type { Deferred } from '../waiting.ts';

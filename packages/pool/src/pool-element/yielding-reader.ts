@@ -1,5 +1,5 @@
 import type { Host } from '@rserpool/pool-engine';
-import { nextTurn } from '@rserpool/transport';
+import { nextTurn } from '@rserpool/runtime';
 
 /** How long a loop may read before the event loop gets a turn. */
 const timeSliceMs = 10;

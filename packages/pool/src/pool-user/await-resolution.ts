@@ -1,5 +1,5 @@
 import type { Host, Resolution, Timer } from '@rserpool/pool-engine';
-import { onAbort } from '@rserpool/transport';
+import { onAbort } from '@rserpool/runtime';
 import { deferred, waitFor } from '../waiting.ts';
 import type { Wait } from '../waiting.ts';
 

@@ -7,7 +7,7 @@ import type {
   SelectionFailure,
   Timer,
 } from '@rserpool/pool-engine';
-import { performance } from '@rserpool/transport';
+import { performance } from '@rserpool/runtime';
 import type { LabelSelector, MessageTransport, PoolHandle } from '@rserpool/wire';
 import { noLabelsText } from '../options/labels.ts';
 import type { RegistrarAttempts } from '../network/registrar-attempts.ts';

@@ -11,7 +11,7 @@ import type {
   Selection,
 } from '@rserpool/pool-engine';
 import type { CommitSessionOptions } from '@rserpool/pool-engine/internal';
-import { AsyncContext, onAbort } from '@rserpool/transport';
+import { AsyncContext, onAbort } from '@rserpool/runtime';
 import type { AnnounceGroup } from '@rserpool/transport';
 import { poolHandle } from '@rserpool/wire';
 import type { Labels, LabelSelector, PoolElementParameter, ServerState } from '@rserpool/wire';

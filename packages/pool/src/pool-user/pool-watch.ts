@@ -1,4 +1,4 @@
-import { onAbort, sleep } from '@rserpool/transport';
+import { onAbort, sleep } from '@rserpool/runtime';
 import type { PoolElementParameter } from '@rserpool/wire';
 import type { PoolUser } from './pool-user.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';

@@ -16,7 +16,7 @@ import type {
   RegistrarEvent,
   RegistrarEngineOptions,
 } from '@rserpool/pool-engine';
-import { AsyncContext, setImmediate } from '@rserpool/transport';
+import { AsyncContext, setImmediate } from '@rserpool/runtime';
 import type { AsapMessage, EnrpMessage } from '@rserpool/wire';
 import type { AnnounceOptions } from '../network/announcements.ts';
 import {

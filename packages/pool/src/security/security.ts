@@ -1,6 +1,7 @@
 import { EventEmitter } from 'node:events';
 import type { AccessRules } from '@rserpool/pool-engine';
-import { clearInterval, clearTimeout, handshakeRefusals, setInterval, setTimeout } from '@rserpool/transport';
+import { clearInterval, clearTimeout, setInterval, setTimeout } from '@rserpool/runtime';
+import { handshakeRefusals } from '@rserpool/transport';
 import type { TlsTransportOptions } from '@rserpool/transport';
 import { ReasonCounts } from '../http/reason-counts.ts';
 import type { Log } from '../log.ts';

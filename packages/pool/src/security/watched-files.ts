@@ -1,5 +1,5 @@
 import { readFile, stat } from 'node:fs/promises';
-import { clearInterval, setInterval, sleep } from '@rserpool/transport';
+import { clearInterval, setInterval, sleep } from '@rserpool/runtime';
 import type { Log } from '../log.ts';
 import { decodeText, readTextFile } from './text-file.ts';
 import type { ReadFile } from './text-file.ts';

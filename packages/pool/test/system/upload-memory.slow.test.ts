@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import { expect, onTestFinished, test } from 'vitest';
 import { PoolElement, Registrar, silent } from '../../src/index.ts';
 import type { ServedSession } from '../../src/index.ts';

@@ -1,4 +1,4 @@
-import { AsyncContext } from '@rserpool/transport';
+import { AsyncContext } from '@rserpool/runtime';
 
 /**
  * The async context for the sockets and timers that all calls of a client or a `handler` share.

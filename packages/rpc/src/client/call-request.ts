@@ -1,6 +1,6 @@
 import { encodeValue } from '@rserpool/rpc-engine';
 import type { CallSession, EncodedValue } from '@rserpool/rpc-engine';
-import { performance } from '@rserpool/transport';
+import { performance } from '@rserpool/runtime';
 import type { CallOptions } from './call-options.ts';
 import type { CallingPool } from './calling-pool.ts';
 import { ItemReader } from './item-reader.ts';

@@ -1,6 +1,6 @@
 import { callFailures, withLosses } from '@rserpool/rpc-engine';
 import type { CallOutcome } from '@rserpool/rpc-engine';
-import { nextTurn } from '@rserpool/transport';
+import { nextTurn } from '@rserpool/runtime';
 import { CallError, errorOfCall, markUnfinished } from '../calls/call-error.ts';
 import { ClientCall, checkMeta } from '../calls/hooks.ts';
 import type { CallRequest } from './call-request.ts';

@@ -6,14 +6,14 @@ import type { PoolUserOptions } from '@rserpool/pool';
 import { consoleLog, guarded, guardedLog, noKey, pick } from '@rserpool/pool/internal';
 import type { ElementAttempts, Given } from '@rserpool/pool/internal';
 import {
+  type AsyncContext,
   clearTimeout,
   onAbort,
   queueMicrotask,
   setImmediate,
   setTimeout,
-  NodeHost,
-} from '@rserpool/transport';
-import type { AsyncContext } from '@rserpool/transport';
+} from '@rserpool/runtime';
+import { NodeHost } from '@rserpool/transport';
 import { poolHandle } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
 import { originOf } from '../calls/call-origin.ts';

@@ -2,7 +2,7 @@ import { addAbortListener } from 'node:events';
 import { callFailures } from '@rserpool/rpc-engine';
 import type { CallSession } from '@rserpool/rpc-engine';
 import { ErrorCode } from '@rserpool/pool';
-import { nextTurn, performance } from '@rserpool/transport';
+import { nextTurn, performance } from '@rserpool/runtime';
 import type { CallTries } from './call-tries.ts';
 import type { WaitingHooks } from './calling-pool.ts';
 import { longestTimerMs } from './outgoing-call.ts';

@@ -1,6 +1,6 @@
 import { callFailures } from '@rserpool/rpc-engine';
 import { ErrorCode } from '@rserpool/pool';
-import { IncomingQueue } from '@rserpool/transport';
+import { IncomingQueue } from '@rserpool/runtime';
 import { notAStream } from '../browser/protocol.ts';
 import { CallError, errorOfCall, retraced } from '../calls/call-error.ts';
 import { isStream } from '../calls/hooks.ts';

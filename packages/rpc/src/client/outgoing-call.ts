@@ -6,7 +6,7 @@ import type { FailoverReason } from '@rserpool/pool-engine';
 import { ErrorCode } from '@rserpool/pool';
 import { deferred, guarded } from '@rserpool/pool/internal';
 import type { Deferred } from '@rserpool/pool/internal';
-import { AsyncContext, performance } from '@rserpool/transport';
+import { AsyncContext, performance } from '@rserpool/runtime';
 import { CallError, errorOfCall, markUnfinished, messageOf } from '../calls/call-error.ts';
 import type { CallRequest } from './call-request.ts';
 import type { ClientCall } from '../calls/hooks.ts';

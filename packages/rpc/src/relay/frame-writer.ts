@@ -1,5 +1,5 @@
 import type { Writable } from 'node:stream';
-import { AsyncContext, clearTimeout, setImmediate, setInterval, setTimeout } from '@rserpool/transport';
+import { AsyncContext, clearTimeout, setImmediate, setInterval, setTimeout } from '@rserpool/runtime';
 import { encodeFrame } from '../browser/frames.ts';
 import type { Frame, OverloadedFrame, Resend, Update } from '../browser/frames.ts';
 import { eventType, overloadedType } from '../browser/protocol.ts';

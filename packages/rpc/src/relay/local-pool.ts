@@ -2,7 +2,7 @@ import { CallClient, CallServer } from '@rserpool/rpc-engine';
 import type { CallServerOptions } from '@rserpool/rpc-engine';
 import { ServedSession, checkMessage, plainCookies } from '@rserpool/pool-engine';
 import type { Association, AssociationHandler, ElementSelector, Host, Message } from '@rserpool/pool-engine';
-import { AsyncContext } from '@rserpool/transport';
+import { AsyncContext } from '@rserpool/runtime';
 import { poolHandle } from '@rserpool/wire';
 import type { MessageTransport } from '@rserpool/wire';
 

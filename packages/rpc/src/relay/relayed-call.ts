@@ -25,7 +25,7 @@ import type {
 } from '@rserpool/rpc-engine';
 import { TransportError, maxCookieBytes } from '@rserpool/pool-engine';
 import { deferred } from '@rserpool/pool/internal';
-import { AsyncContext } from '@rserpool/transport';
+import { AsyncContext } from '@rserpool/runtime';
 import { sameWhole } from '../browser/protocol.ts';
 import type { Frame, Update } from '../browser/frames.ts';
 import { CallError, originOf } from '../calls/call-error.ts';

@@ -2,7 +2,7 @@ import type { CallScheduler } from '@rserpool/rpc-engine';
 import type { Log, PoolElement, PoolUser } from '@rserpool/pool';
 import { spread } from '@rserpool/pool/internal';
 import type { LayerReports } from '@rserpool/pool/internal';
-import { eventLoopMeter, processorMeter, sleep } from '@rserpool/transport';
+import { eventLoopMeter, processorMeter, sleep } from '@rserpool/runtime';
 
 const measureIntervalMs = 1_000;
 /** Sessions that a server hands over before it looks again. */

@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { AsyncContext } from '@rserpool/transport';
+import { AsyncContext } from '@rserpool/runtime';
 
 /** The signals of a handler or a step. Most need none, so each is made when it is read. */
 export class Cancellation {

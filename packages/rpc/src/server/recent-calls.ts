@@ -1,5 +1,5 @@
 import type { CallEnding } from '@rserpool/rpc-engine';
-import { clearInterval, setInterval } from '@rserpool/transport';
+import { clearInterval, setInterval } from '@rserpool/runtime';
 import type { ElementDescription } from '@rserpool/wire';
 
 const intervalMs = 5_000;

@@ -16,7 +16,7 @@ import {
   wrongArgument,
 } from '@rserpool/pool/internal';
 import type { Given, LayerReports } from '@rserpool/pool/internal';
-import { AsyncContext } from '@rserpool/transport';
+import { AsyncContext } from '@rserpool/runtime';
 import { CallMetrics } from './call-metrics.ts';
 import { busyMeter, reportLoad, shareSessions } from './balance.ts';
 import { originOf } from '../calls/call-origin.ts';

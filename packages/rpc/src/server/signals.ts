@@ -1,7 +1,7 @@
 // Servers leave their pools when the process is told to end, and then decide together whether it ends.
 import { constants } from 'node:os';
 import type { Log, PoolElement } from '@rserpool/pool';
-import { nextTurn } from '@rserpool/transport';
+import { nextTurn } from '@rserpool/runtime';
 
 /** A server, or one that still waits for its pool. */
 type Leaver = Pick<PoolElement, 'signal' | 'drain'>;

@@ -8,7 +8,7 @@
 // listener would still exit. So `process.emit` is wrapped, from the first discarded run on, and passes on everything else.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { types } from 'node:util';
-import { nextTick, realProcess } from '@rserpool/transport';
+import { nextTick, realProcess } from '@rserpool/runtime';
 
 type Emit = (event: string | symbol, ...args: unknown[]) => boolean;
 

@@ -4,7 +4,7 @@ import { Registrar } from '@rserpool/pool';
 import type { PoolElement } from '@rserpool/pool';
 import { flag, plainObject } from '@rserpool/pool/internal';
 import type { Checks } from '@rserpool/pool/internal';
-import { AsyncContext } from '@rserpool/transport';
+import { AsyncContext } from '@rserpool/runtime';
 import type { Pool } from '../client/client-types.ts';
 import { connect } from '../client/connect.ts';
 import type { ConnectOptions } from '../client/connect.ts';

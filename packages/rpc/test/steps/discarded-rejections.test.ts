@@ -1,4 +1,4 @@
-import { realProcess } from '@rserpool/transport';
+import { realProcess } from '@rserpool/runtime';
 import { expect, test, vi } from 'vitest';
 import { isCausedByDiscard, newDiscardError } from '../../src/steps/discarded-rejections.ts';
 

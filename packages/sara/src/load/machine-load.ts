@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { processorMeter } from '@rserpool/transport';
+import { processorMeter } from '@rserpool/runtime';
 
 /** How much of each resource is in use, from 0 to 1. */
 export interface MachineLoad {

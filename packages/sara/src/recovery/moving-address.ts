@@ -1,6 +1,6 @@
 import type { Log } from '@rserpool/pool';
 import { AddressAnnouncer } from '@rserpool/transport';
-import { outputOf } from '@rserpool/transport/child-process';
+import { outputOf } from '@rserpool/runtime/child-process';
 import * as z from 'zod';
 import { mainNameOf } from '../forwarding/linux/interface-names.ts';
 import type { NftTable } from '../forwarding/linux/nft-table.ts';

@@ -1,7 +1,6 @@
 import { inspect, types } from 'node:util';
+import { beginsEpisode, emitWarning } from '@rserpool/runtime';
 import type { SctpHost } from '../port/sctp-host.ts';
-import { beginsEpisode } from './episodes.ts';
-import { emitWarning } from './standard-error.ts';
 
 /** The application's log runs inside engines and timers, where an exception would end the process. It becomes a process warning. */
 export function guardedLog(log: (...entry: Parameters<SctpHost['log']>) => unknown): SctpHost['log'] {

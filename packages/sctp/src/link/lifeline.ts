@@ -4,8 +4,8 @@
  */
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
+import { performance, setImmediate } from '@rserpool/runtime';
 import { machine } from './machine.ts';
-import { performance, setImmediate } from './real-time.ts';
 
 /** Of a process, in each direction, because it also needs file descriptors for other things. Further peers rely on ICMP. */
 const maxLifelines = 512;

@@ -1,7 +1,6 @@
+import { beginsEpisode, performance } from '@rserpool/runtime';
 import type { SctpHost } from '../port/sctp-host.ts';
-import { beginsEpisode } from './episodes.ts';
 import { guardedLog } from './guarded-log.ts';
-import { performance } from './real-time.ts';
 
 const intervalMs = 1_000;
 

@@ -2,9 +2,9 @@
  * Whether this process is told when its own machine refuses a UDP packet (ICMP port unreachable). Node on Windows discards these errors, Deno
  * does not report them, and a firewall or a sandbox can drop them.
  */
+import { setImmediate, setTimeout } from '@rserpool/runtime';
 import { connectedSocket } from './connected-socket.ts';
 import { packetOfNote, uint16s } from './link-note.ts';
-import { setImmediate, setTimeout } from './real-time.ts';
 import { tryPacket } from './trial-packets.ts';
 
 const testTimeoutMs = 250;

@@ -1,14 +1,13 @@
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
+import { AsyncContext, clearInterval, performance, setInterval } from '@rserpool/runtime';
 import { canReach, isUnicast, isLinkLocal, isLoopback } from '../port/address-scope.ts';
 import type { Routes } from '../port/packet-link.ts';
 import { SctpError } from '../sctp-error.ts';
-import { AsyncContext } from './async-context.ts';
 import { isOnNetwork, readInterfaces } from './interfaces.ts';
 import type { InterfaceAddress } from './interfaces.ts';
 import { processWide } from './process-wide.ts';
-import { clearInterval, performance, setInterval } from './real-time.ts';
 import { firstDynamicPort, lastPort } from './shared-link.ts';
 import { UdpSocket } from './udp-socket.ts';
 

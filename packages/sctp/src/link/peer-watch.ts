@@ -1,8 +1,7 @@
+import { AsyncContext, clearTimeout, performance, setTimeout } from '@rserpool/runtime';
 import type { PathAddress, ProcessWatch } from '../port/packet-link.ts';
-import { AsyncContext } from './async-context.ts';
 import { noteOf, packetOfNote, readUint16, uint16s } from './link-note.ts';
 import { machine } from './machine.ts';
-import { clearTimeout, performance, setTimeout } from './real-time.ts';
 import { keyOf, refusals } from './refusals.ts';
 import { WatchedPeer } from './watched-peer.ts';
 import type { Watcher } from './watched-peer.ts';

@@ -1,4 +1,4 @@
-import { performance } from './real-time.ts';
+import { performance } from '@rserpool/runtime';
 
 /** Size of a marker: the time when it was sent, in units of 10 ms. */
 export const markerBytes = 2;

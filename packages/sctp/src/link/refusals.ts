@@ -1,5 +1,5 @@
+import { performance } from '@rserpool/runtime';
 import type { PathAddress } from '../port/packet-link.ts';
-import { performance } from './real-time.ts';
 
 const rememberedMs = 10_000;
 /** The most ports in one list; for one more, the oldest is forgotten. */

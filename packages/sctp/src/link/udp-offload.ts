@@ -1,6 +1,6 @@
 import type { Socket } from 'node:dgram';
+import { performance } from '@rserpool/runtime';
 import { firstPacketBytes, viewOf } from '../packet/crc32c.ts';
-import { performance } from './real-time.ts';
 import { hasSocketOptions, setSocketOption } from './socket-options.ts';
 
 /** A socket is busy if this many packets pass within this time. Below that, offload saves little, and a capture should show single packets. */

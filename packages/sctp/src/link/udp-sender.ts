@@ -1,9 +1,9 @@
 import type { Socket } from 'node:dgram';
+import { setImmediate } from '@rserpool/runtime';
 import { releasePacket } from '../packet/packet-writer.ts';
 import type { Fragmentation, PathAddress } from '../port/packet-link.ts';
 import { leastMtuBytes } from './packet-size.ts';
 import { processWide } from './process-wide.ts';
-import { setImmediate } from './real-time.ts';
 import { setSocketOption } from './socket-options.ts';
 import type { UdpOffload } from './udp-offload.ts';
 

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:dgram';
+import { clearTimeout, performance, setTimeout } from '@rserpool/runtime';
 import { releasePacket } from '../packet/packet-writer.ts';
 import type { PathAddress } from '../port/packet-link.ts';
 import { connectedSocket, isRefusal } from './connected-socket.ts';
@@ -6,7 +7,6 @@ import { Lifeline } from './lifeline.ts';
 import { lifelineNote, lifelinePortOf, noteOf, packetOfNote, readUint16 } from './link-note.ts';
 import { reportsRefusalsAt, testRefusalsAt } from './local-refusals.ts';
 import { machine } from './machine.ts';
-import { clearTimeout, performance, setTimeout } from './real-time.ts';
 import { keyOf, refusals } from './refusals.ts';
 
 /**

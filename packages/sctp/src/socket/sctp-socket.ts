@@ -1,7 +1,6 @@
+import { AsyncContext, IncomingQueue, onAbort, setTimeout } from '@rserpool/runtime';
 import type { AssociationHandler } from '../association/association-handler.ts';
 import type { SctpAssociation } from '../association/sctp-association.ts';
-import { AsyncContext } from '../link/async-context.ts';
-import { setTimeout } from '../link/real-time.ts';
 import type { SctpHost } from '../port/sctp-host.ts';
 import { SctpEndpoint } from '../endpoint/sctp-endpoint.ts';
 import type { ConnectOptions, EndpointOptions } from '../endpoint/sctp-endpoint.ts';
@@ -13,8 +12,6 @@ import type { SharedLink } from '../link/shared-link.ts';
 import type { UdpLink } from '../link/udp-link.ts';
 import { rejectRemovedOptions, rejectRemovedVariable } from '../removed-options.ts';
 import { SctpError } from '../sctp-error.ts';
-import { IncomingQueue } from './incoming-queue.ts';
-import { onAbort } from './on-abort.ts';
 import { peerAddressOf } from './peer.ts';
 import type { Peer } from './peer.ts';
 import { SocketAssociation } from './socket-association.ts';

@@ -1,5 +1,14 @@
 import { EventEmitter } from 'node:events';
 import { inspect } from 'node:util';
+import {
+  clearTimeout,
+  emitWarning,
+  EventDispatcher,
+  Inbox,
+  LateSends,
+  maxTimerMs,
+  setTimeout,
+} from '@rserpool/runtime';
 import type {
   AssociationHandler,
   DownReason,
@@ -11,17 +20,11 @@ import type { AttachedExtension, UsableExtension } from '../association/extensio
 import type { OutgoingMessage } from '../association/message.ts';
 import type { SctpAssociation } from '../association/sctp-association.ts';
 import type { ErrorCause } from '../causes/error-cause.ts';
-import { clearTimeout, setTimeout } from '../link/real-time.ts';
 import type { ProtocolParameters } from '../port/protocol-parameters.ts';
 import type { SctpHost } from '../port/sctp-host.ts';
-import { emitWarning } from '../link/standard-error.ts';
 import { SctpError } from '../sctp-error.ts';
 import { deferred } from './deferred.ts';
 import type { Deferred } from './deferred.ts';
-import { EventDispatcher } from './event-dispatcher.ts';
-import { Inbox } from './inbox.ts';
-import { LateSends } from './late-sends.ts';
-import { maxTimerMs } from './reader-timeout.ts';
 import { SocketMessage } from './socket-message.ts';
 import type { SendOptions } from './socket-message.ts';
 

@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import { onTestFinished } from 'vitest';
 
 /** A `peer-process.mjs`, killed when the test is over. */

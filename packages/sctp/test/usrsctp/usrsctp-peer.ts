@@ -1,4 +1,4 @@
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 
 /** A line that the program printed; its fields beside `event` are in the head of usrsctp-peer.c. */
 export interface UsrsctpEvent {

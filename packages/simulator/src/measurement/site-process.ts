@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 import { regions } from './setup.ts';
 import type { Site } from './site.ts';
 

@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { Subprocess } from '@rserpool/transport/subprocess';
+import { Subprocess } from '@rserpool/runtime/subprocess';
 
 const launcher = fileURLToPath(new URL('../../../cli/bin/rserpool.js', import.meta.url));
 const running = new Set<CliProcess>();

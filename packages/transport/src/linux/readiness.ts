@@ -1,4 +1,4 @@
-import { setImmediate } from '../real-time.ts';
+import { setImmediate } from '@rserpool/runtime';
 import type { Koffi, PollEvents, PollHandle } from './koffi.ts';
 
 /**

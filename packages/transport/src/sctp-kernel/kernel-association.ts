@@ -1,11 +1,11 @@
 import { checkMessage } from '@rserpool/pool-engine';
 import type { Association, AssociationHandler, DownReason, Message } from '@rserpool/pool-engine';
+import { clearTimeout, queueMicrotask, setImmediate, setTimeout } from '@rserpool/runtime';
 import type { MessageTransport } from '@rserpool/wire';
 import type { TransportLimits, TransportTiming } from '../limits.ts';
 import type { PollEvents } from '../linux/koffi.ts';
 import type { Readiness } from '../linux/readiness.ts';
 import { Errno, systemErrorName } from '../linux/c-library.ts';
-import { clearTimeout, queueMicrotask, setImmediate, setTimeout } from '../real-time.ts';
 import type { TransportLog } from '../transport-log.ts';
 import { demandHeartbeat } from './kernel-parameters.ts';
 import { KernelSender } from './kernel-sender.ts';

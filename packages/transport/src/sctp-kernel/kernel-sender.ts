@@ -1,8 +1,8 @@
 import { messageOverheadBytes } from '@rserpool/pool-engine';
 import type { Message } from '@rserpool/pool-engine';
+import { nextTick, setImmediate, setTimeout } from '@rserpool/runtime';
 import type { TransportLimits } from '../limits.ts';
 import { Errno, systemErrorName } from '../linux/c-library.ts';
-import { nextTick, setImmediate, setTimeout } from '../real-time.ts';
 import type { KernelSocket } from './kernel-socket.ts';
 import { SctpFlag } from './sctp-structures.ts';
 

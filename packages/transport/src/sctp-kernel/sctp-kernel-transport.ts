@@ -1,6 +1,7 @@
 import { isIP } from 'node:net';
 import { TransportError } from '@rserpool/pool-engine';
 import type { Association, AssociationHandler, Endpoint, TransportPort } from '@rserpool/pool-engine';
+import { setImmediate } from '@rserpool/runtime';
 import type { ProtocolParameters } from '@rserpool/sctp';
 import type { IpAddress, MessageTransport } from '@rserpool/wire';
 import { transportLimits, transportTiming } from '../limits.ts';
@@ -8,7 +9,6 @@ import type { TransportLimits, TransportTiming } from '../limits.ts';
 import { CLibrary } from '../linux/c-library.ts';
 import type { MessageCalls } from '../linux/message-calls.ts';
 import { AddressFamily, familyOf } from '../linux/socket-address.ts';
-import { setImmediate } from '../real-time.ts';
 import { protocolParametersOf, streams } from '../sctp-udp/sctp-parameters.ts';
 import { sctpTransportOf } from '../sctp-udp/sctp-udp-association.ts';
 import { UnreachableAssociation } from '../sctp-udp/unreachable-association.ts';

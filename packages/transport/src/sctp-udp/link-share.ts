@@ -1,4 +1,4 @@
-import { clearTimeout, setTimeout } from '../real-time.ts';
+import { clearTimeout, setTimeout } from '@rserpool/runtime';
 
 /** A link that can be shared. With `unref`, it does not keep the process alive while nobody uses it. */
 interface Shareable {

@@ -1,5 +1,5 @@
+import { clearTimeout, performance, setTimeout } from '@rserpool/runtime';
 import { minHeartbeatIntervalMs } from '../limits.ts';
-import { clearTimeout, performance, setTimeout } from '../real-time.ts';
 import { SharedIntervals } from './shared-intervals.ts';
 
 /** HEARTBEAT is the longest of the frames that come regularly. More bytes are part of a message. */

@@ -1,4 +1,4 @@
-import { clearTimeout, setTimeout } from '../real-time.ts';
+import { clearTimeout, setTimeout } from '@rserpool/runtime';
 
 /** Any network carries this much within the time for a close. */
 const shortMessageBytes = 16_384;

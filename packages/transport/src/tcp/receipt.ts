@@ -1,5 +1,5 @@
+import { clearTimeout, performance, queueMicrotask, setTimeout } from '@rserpool/runtime';
 import { acknowledgeEveryBytes, acknowledgeEveryMessages } from '../limits.ts';
-import { clearTimeout, performance, queueMicrotask, setTimeout } from '../real-time.ts';
 
 /** Counts received messages, and decides when to acknowledge them. */
 export class Receipt {

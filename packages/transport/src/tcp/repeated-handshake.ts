@@ -1,8 +1,8 @@
 import { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
+import { clearInterval, performance, setInterval, setTimeout } from '@rserpool/runtime';
 import { encodeControlFrame, maxHandshakeBytes } from '@rserpool/wire';
 import type { HandshakeFrame } from '@rserpool/wire';
-import { clearInterval, performance, setInterval, setTimeout } from '../real-time.ts';
 import { peerWithCertificate } from './tls-peer.ts';
 import type { TlsPeer } from './tls-peer.ts';
 

@@ -1,9 +1,9 @@
 import type { Socket } from 'node:net';
 import { PayloadProtocol } from '@rserpool/pool-engine';
 import type { Message } from '@rserpool/pool-engine';
+import { nextTick, setImmediate } from '@rserpool/runtime';
 import { encodeControlFrame } from '@rserpool/wire';
 import { Outbox } from '../outbox.ts';
-import { nextTick, setImmediate } from '../real-time.ts';
 import { currentTurn, isCurrentTurn } from './turns.ts';
 import type { Receipt } from './receipt.ts';
 import { batchFrames } from './write-batch.ts';

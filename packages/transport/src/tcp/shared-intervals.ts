@@ -1,5 +1,4 @@
-import { AsyncContext } from '@rserpool/sctp/internal';
-import { clearInterval, nextTick, setInterval } from '../real-time.ts';
+import { AsyncContext, clearInterval, nextTick, setInterval } from '@rserpool/runtime';
 
 /** The heartbeats of a group are written in one go, which must not delay calls noticeably. */
 const maxGroupSize = 64;

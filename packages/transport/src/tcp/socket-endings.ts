@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import { setTimeout } from '../real-time.ts';
+import { setTimeout } from '@rserpool/runtime';
 
 const lingerMs = 2_000;
 

@@ -1,9 +1,9 @@
 import type { Socket } from 'node:net';
 import { checkMessage } from '@rserpool/pool-engine';
 import type { Association, AssociationHandler, DownReason, Message } from '@rserpool/pool-engine';
+import { queueMicrotask } from '@rserpool/runtime';
 import { encodeControlFrame, FrameDecoder, printable } from '@rserpool/wire';
 import type { DataFrame, DecodedFrame, HelloFrame, MalformedFrame, MessageTransport } from '@rserpool/wire';
-import { queueMicrotask } from '../real-time.ts';
 import { heartbeatTimesOf, helloOf, type TcpAssociationOptions } from './association-options.ts';
 import { Heartbeat, maxControlFrameBytes } from './heartbeat.ts';
 import { Inbox } from './inbox.ts';

@@ -1,4 +1,4 @@
-import { performance, setImmediate } from '../real-time.ts';
+import { performance, setImmediate } from '@rserpool/runtime';
 
 let turn = 0;
 let isCounting = false;

@@ -1,11 +1,10 @@
 import type { Socket } from 'node:dgram';
 import { isIP } from 'node:net';
 import { TransportError } from '@rserpool/pool-engine';
-import { beginsEpisode } from '@rserpool/sctp/internal';
+import { beginsEpisode, clearTimeout, setTimeout } from '@rserpool/runtime';
 import type { IpAddress } from '@rserpool/wire';
 import { logSendError } from '../host-failures.ts';
 import { ipAddressOf } from '../ip-address.ts';
-import { clearTimeout, setTimeout } from '../real-time.ts';
 import { transportErrorOf } from '../transport-error-of.ts';
 import { limitedLog } from '../transport-log.ts';
 import type { TransportLog } from '../transport-log.ts';

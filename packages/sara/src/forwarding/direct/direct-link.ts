@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Host } from '@rserpool/pool-engine';
 import { FrameSocket, virtualHeaderBytes } from '@rserpool/transport';
 import type { FilterInstruction } from '@rserpool/transport';
-import { outputOf } from '@rserpool/transport/child-process';
+import { outputOf } from '@rserpool/runtime/child-process';
 import { ProblemLog } from '../../problem-log.ts';
 import type { Address } from '../../sessions/address.ts';
 import { callKey } from '../../sessions/call.ts';

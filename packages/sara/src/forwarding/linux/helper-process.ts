@@ -1,6 +1,6 @@
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { Socket } from 'node:net';
-import { startProcess } from '@rserpool/transport/child-process';
+import { startProcess } from '@rserpool/runtime/child-process';
 
 export interface HelperOptions {
   /** `$0`, `$1` and so on. */

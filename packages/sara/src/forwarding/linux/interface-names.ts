@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { platform } from 'node:os';
-import { runProcessSync } from '@rserpool/transport/child-process';
+import { runProcessSync } from '@rserpool/runtime/child-process';
 import * as z from 'zod';
 
 const links = z.tuple([z.object({ ifname: z.string() })]);

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { outputOf } from '@rserpool/transport/child-process';
+import { outputOf } from '@rserpool/runtime/child-process';
 import * as z from 'zod';
 
 const hop = z.object({ gateway: z.string().optional(), dev: z.string().optional() });

@@ -1,7 +1,6 @@
 import { constants } from 'node:fs';
 import { type FileHandle, open, stat } from 'node:fs/promises';
 import { sleep } from './real-time.ts';
-import type { TransportLog } from './transport-log.ts';
 
 const defaultBatchMs = 50;
 /** Time between two tries while the file takes nothing. */
@@ -20,7 +19,7 @@ const fileMode = 0o640;
 export interface LogFileOptions {
   /** Begins the events of `log`: 'access log' gives 'access log not written'. */
   readonly name: string;
-  readonly log: TransportLog;
+  readonly log: (level: 'warn' | 'error', event: string, fields: Record<string, string | number>) => void;
   /** Lines wait this long, to be written together. A killed process loses them. Default 50. */
   readonly batchMs?: number;
 }
@@ -32,7 +31,7 @@ export interface LogFileOptions {
 export class LogFile {
   readonly #path: string;
   readonly #name: string;
-  readonly #log: TransportLog;
+  readonly #log: LogFileOptions['log'];
   readonly #batchMs: number;
   #file: FileHandle;
   /** Lines in UTF-8, with one character for each byte, since a write can end in the middle of a character. */

@@ -1,4 +1,4 @@
-import { clearTimeout, setTimeout } from '../link/real-time.ts';
+import { clearTimeout, setTimeout } from './real-time.ts';
 
 export const maxTimerMs = 2 ** 31 - 1;
 

@@ -7,7 +7,7 @@ import { runInThisContext } from 'node:vm';
 const outer = 'JEST_WORKER_ID' in process.env ? (runInThisContext('this') as typeof globalThis) : globalThis;
 
 export { performance } from 'node:perf_hooks';
-export const { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate } = timers;
+export const { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate, clearImmediate } = timers;
 export const { setTimeout: sleep, setImmediate: nextTurn } = promises;
 export const { queueMicrotask } = outer;
 export const nextTick = outer.process.nextTick.bind(outer.process);

@@ -1,4 +1,4 @@
-import { performance } from '../link/real-time.ts';
+import { performance } from './real-time.ts';
 
 /** Pauses and resumes the source of an {@link IncomingQueue}. */
 export interface Flow {

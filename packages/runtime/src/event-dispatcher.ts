@@ -1,6 +1,6 @@
 import type { EventEmitter } from 'node:events';
 import { types } from 'node:util';
-import { AsyncContext } from '../link/async-context.ts';
+import { AsyncContext } from './async-context.ts';
 
 /** `once` wraps a function, and keeps the original as `listener`. */
 type Listener = ((...args: unknown[]) => unknown) & { readonly listener?: unknown };

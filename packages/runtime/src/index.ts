@@ -1,0 +1,12 @@
+// What all layers outside the engines use. Larger parts have entries of their own, so that a program loads only those that it needs.
+export { AsyncContext } from './async-context.ts';
+export { beginsEpisode } from './episodes.ts';
+export { EventDispatcher } from './event-dispatcher.ts';
+export { Inbox } from './inbox.ts';
+export { IncomingQueue } from './incoming-queue.ts';
+export { LateSends } from './late-sends.ts';
+export { eventLoopMeter, processorMeter } from './load-meters.ts';
+export { onAbort } from './on-abort.ts';
+export { maxTimerMs } from './reader-timeout.ts';
+export * from './real-time.ts';
+export { emitWarning, printToConsole } from './standard-error.ts';
