@@ -6,7 +6,7 @@ import { defineConfig } from 'vitest/config';
 import type { TestProjectInlineConfiguration as Project } from 'vitest/config';
 import { BaseSequencer } from 'vitest/node';
 import type { TestSpecification } from 'vitest/node';
-import { ownNetworkPool } from './test/own-network-pool.ts';
+import { ownNetworkPool } from './test/support/own-network-pool.ts';
 
 /** A file's name gives its kind, as in `calls.heavy.test.ts`; a name without one is quick. test/README.md says which to choose. */
 const namedKinds = ['heavy', 'system', 'slow', 'online', 'timed'] as const;
@@ -60,7 +60,10 @@ function project(kind: Kind, { folders, exclude = [], env = {} }: Selection): Pr
     resolve: {
       conditions: ['@rserpool/source'],
       alias: [
-        { find: /^\..*\/real-time\.ts$/, replacement: join(import.meta.dirname, 'test/fakeable-time.ts') },
+        {
+          find: /^\..*\/real-time\.ts$/,
+          replacement: join(import.meta.dirname, 'test/support/fakeable-time.ts'),
+        },
       ],
     },
     test: {
@@ -68,7 +71,7 @@ function project(kind: Kind, { folders, exclude = [], env = {} }: Selection): Pr
       include: folders.map((folder) => `${folder}/**/*${kind === 'quick' ? '' : `.${kind}`}.test.ts`),
       exclude: [...exclude, ...otherKinds, '**/node_modules/**'],
       env,
-      setupFiles: ['test/property-tests.ts', 'test/warn-again.ts'],
+      setupFiles: ['test/support/property-tests.ts', 'test/support/warn-again.ts'],
       // Files share a process, and a faked setImmediate would stall the sockets of all later ones.
       fakeTimers: {
         toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date', 'performance'],
@@ -102,8 +105,8 @@ function newKeyFile(): string {
 
 function projectsOf(mode: string): Project[] {
   if (mode === 'system' || mode === 'slow' || mode === 'online') return [project(mode, everything)];
-  if (mode === 'timed') return [project('timed', { ...everything, exclude: ['test/trial/**'] })];
-  if (mode === 'trial') return [project('timed', { folders: ['test/trial'] })];
+  if (mode === 'timed') return [project('timed', { ...everything, exclude: ['test/faults/trial/**'] })];
+  if (mode === 'trial') return [project('timed', { folders: ['test/faults/trial'] })];
   if (mode !== 'tcp' && mode !== 'tls') return [project('quick', everything), project('heavy', everything)];
   const env = mode === 'tcp' ? { RSERPOOL_TRANSPORT: 'tcp' } : { RSERPOOL_TLS_PSK_FILE: newKeyFile() };
   return (['quick', ...namedKinds] as const).map((kind) => project(kind, { ...socketTests, env }));

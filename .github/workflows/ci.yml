@@ -131,7 +131,7 @@ jobs:
           key: ${{ steps.results.outputs.cache-primary-key }}
 
   # GitHub's runners have cgroup v2. So this job shows as skipped, unless the variable CLUSTER_RUNNER has the label of a runner
-  # that meets the needs of test/cluster/README.md. There, the part fails if the cluster cannot run.
+  # that meets the needs of test/interop/cluster/README.md. There, the part fails if the cluster cannot run.
   cluster:
     name: .ci/long --part=cluster
     if: vars.CLUSTER_RUNNER && (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag')

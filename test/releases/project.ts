@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { endAll } from '@rserpool/testkit/cli-process';
 import type { Release } from '@rserpool/testkit/releases';
-import { linkPackages } from '../packed-library.ts';
+import { linkPackages } from '../support/packed-library.ts';
 
 const root = join(import.meta.dirname, '../..');
 const projects: string[] = [];

@@ -313,7 +313,7 @@ test("a page's own Content-Type and a huge timeout do no harm", async () => {
 test('at servers of the last release, a given key belongs to its session too', async () => {
   const { client, server, startGateway } = await shopOf(Cart);
   await server.drain();
-  const program = `const { serve } = await import(${JSON.stringify(`${released.root}/packages/rpc/dist/index.js`)});
+  const program = `const { serve } = await import(${JSON.stringify(`${released.root}/packages/rserpool/dist/rpc/index.js`)});
     const options = { registrars: ${JSON.stringify(client.registrars)}, transport: 'tcp', log() {} };
     await serve('shop', class { pay(_, call) { return call.key; } }, { ...options, methods: ['pay'], key: 'ab'.repeat(32) });
     console.log('ready');`;

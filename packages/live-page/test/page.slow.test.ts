@@ -180,7 +180,7 @@ describe.skipIf(isMissing)('the live page', () => {
 
   test('a world of "npm run worlds" with a fault in its registrars is shown up to the failure, and again', async () => {
     const world = readFileSync(new URL('../dist/world.html', import.meta.url), 'utf8');
-    // Peers are not told of registrations: a mutation of test/mutations.
+    // Peers are not told of registrations: a mutation of test/simulation/mutations.
     const broken = world.replace(/this\.#core\.changes\.announce\(element\);\s+(?=this\.#respond\()/, '');
     expect(broken).not.toBe(world);
     const folder = mkdtempSync(join(tmpdir(), 'rserpool-world-'));

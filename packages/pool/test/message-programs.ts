@@ -1,7 +1,13 @@
 // Generates programs against the public message API, and compares what they observe with a list of what was sent.
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { bufferReuser, numberOf, readerPlan, readAll, sizes } from '../../../test/message-programs.ts';
+import {
+  bufferReuser,
+  numberOf,
+  readerPlan,
+  readAll,
+  sizes,
+} from '../../../test/support/message-programs.ts';
 import { until } from '@rserpool/testkit/until';
 import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';

@@ -12,7 +12,7 @@ test.skipIf(lacks(whyNoNetworks(), missingProgram('curl')))(
     const shell = Shell.open();
     shell.write(
       'servers.mjs',
-      `import { serve } from '${root}/packages/rpc/dist/index.js';
+      `import { serve } from '${root}/packages/rserpool/dist/rpc/index.js';
     await serve('numbers', { double: (number) => 2 * number }, { methods: ['double'] });
     class Order { apples = 0; add(apples) { return (this.apples += apples); } }
     await serve('orders', Order, { methods: ['add'], key: 'ab'.repeat(32) });

@@ -1,5 +1,5 @@
 /*
- * A small form beside the mixed worlds (test/simulation.md), for two things that are seen only from inside a session: each failure to
+ * A small form beside the mixed worlds (test/simulation/README.md), for two things that are seen only from inside a session: each failure to
  * reach an element is reported once, and the state that is restored is exactly that of the last cookie that the user has.
  */
 import { describe, expect, it } from 'vitest';

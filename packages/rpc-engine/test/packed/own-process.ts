@@ -1,7 +1,7 @@
 // Runs the checks of packed results without a test runner, and those that need a process of their own. It must be bundled, and Node and Deno
 // must expose `gc`.
 import assert from 'node:assert/strict';
-import '../../../../test/property-tests.ts';
+import '../../../../test/support/property-tests.ts';
 import { unpack } from '../../src/packed/unpack.ts';
 import { assertSame, packed } from './both-forms.ts';
 import { sameResults } from './same-results.ts';

@@ -1,4 +1,4 @@
-// Checks that no program can tell a packed result from its JSON form. They need no test runner, since test/runtimes runs them in Deno and Bun.
+// Checks that no program can tell a packed result from its JSON form. They need no test runner, since test/interop/runtimes runs them in Deno and Bun.
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { unpack, unpackToJsonForm } from '../../src/packed/unpack.ts';

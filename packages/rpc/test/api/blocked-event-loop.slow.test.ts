@@ -1,7 +1,7 @@
 // The remedy that docs/operations/troubleshooting.md prints for a server that blocks its event loop.
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
-import { blocksOf, readPage } from '../../../../test/manual/page-blocks.ts';
+import { blocksOf, readPage } from '../../../../test/product/manual/page-blocks.ts';
 import { startRegistrar } from '../../../pool/test/world.ts';
 import { PoolUser } from '@rserpool/pool';
 import { connect, silent } from '../../src/index.ts';

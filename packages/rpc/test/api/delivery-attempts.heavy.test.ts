@@ -1,4 +1,4 @@
-// `maxDeliveryAttempts`, the count of lost servers and `maxStreams` through the public API. test/failure-table kills real processes.
+// `maxDeliveryAttempts`, the count of lost servers and `maxStreams` through the public API. test/faults/failure-table kills real processes.
 import { once } from 'node:events';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test } from 'vitest';

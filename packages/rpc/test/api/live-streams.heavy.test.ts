@@ -1,4 +1,4 @@
-// Subscriptions through a failover, with the Node client and the browser client. test/pages/subscriptions.slow.test.ts uses processes and Chromium.
+// Subscriptions through a failover, with the Node client and the browser client. test/faults/browser/subscriptions.slow.test.ts uses processes and Chromium.
 import { EventEmitter, on } from 'node:events';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test } from 'vitest';

@@ -1,6 +1,12 @@
 // Generates programs against the public socket API, and compares what they observe with a list of what was sent.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { bufferReuser, numberOf, readerPlan, readAll, sizes } from '../../../../test/message-programs.ts';
+import {
+  bufferReuser,
+  numberOf,
+  readerPlan,
+  readAll,
+  sizes,
+} from '../../../../test/support/message-programs.ts';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { partialReliability, streamReset } from '../../src/index.ts';

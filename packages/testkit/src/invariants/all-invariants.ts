@@ -40,7 +40,7 @@ import { CookiesNeverGoBack, ExecutedOnce, RequestsAnswered, RequestsInOrder } f
 import { ClaimsSettled, TakeoverArbitration } from './takeovers.ts';
 import { MismatchesFollowed, OwnElementsAsked, PeersWatched } from './watching.ts';
 
-/** All invariants of a world, which get its events: test/simulation.md. */
+/** All invariants of a world, which get its events: test/simulation/README.md. */
 export class AllInvariants extends Dispatcher<Invariant> implements WorldObserver {
   readonly steadyMemory: SteadyMemory;
   readonly #world: PoolWorld;

@@ -1,7 +1,7 @@
 import type { LinkQuality } from '@rserpool/virtual-network';
 import type { MixedWorld } from './mixed-world.ts';
 
-/** Random faults in a world, until it is healed: see test/simulation.md. */
+/** Random faults in a world, until it is healed: see test/simulation/README.md. */
 export class Faults {
   readonly #mixed: MixedWorld;
   /** What ends the faults that last, the oldest first. */

@@ -44,7 +44,7 @@ import {
   PatientRetransmission,
 } from './sending.ts';
 
-/** All invariants of an SCTP world, which get its events: test/simulation.md. */
+/** All invariants of an SCTP world, which get its events: test/simulation/README.md. */
 export class AllSctpInvariants extends Dispatcher<SctpInvariant> implements SctpWorldObserver {
   readonly #wire: WireRecord;
   readonly #disturbances: Disturbances;

@@ -1,0 +1,50 @@
+import { join } from 'node:path';
+import { failureTable, healthy } from '../../../packages/testkit/src/failure-table/table.ts';
+import { readOptions, refuse } from '../../../scripts/command-line.ts';
+import { kinds } from './programs/pools.ts';
+import { preparePrograms } from './programs-folder.ts';
+import { RealSite } from './real-site.ts';
+
+const help = `Runs the table of server failures against sessions, RPC, the gateway, SARA and run. It needs root, nftables and "npm run pack".
+
+  npx tsx test/faults/failure-table/main.ts [OPTIONS]
+
+Options
+  --transport NAME   sctp-udp (default), tcp or tls
+  --row TEXT         only the rows whose names contain this; can be repeated
+  --client NAME      only this one of ${kinds.join(', ')}; can be repeated
+  --checkout PATH    try the packages of another built checkout
+
+Exit code 1: a client has failed a row; 2: wrong options.
+`;
+
+const { transport, row, client, checkout } = readOptions(help, {
+  transport: { type: 'string', default: 'sctp-udp' },
+  checkout: { type: 'string', default: join(import.meta.dirname, '../../..') },
+  client: { type: 'string', multiple: true, default: [...kinds] },
+  row: { type: 'string', multiple: true, default: [''] },
+});
+const chosen = kinds.filter((kind) => client.includes(kind));
+if (chosen.length < client.length) refuse(`--client: expected some of ${kinds.join(', ')}`);
+const rows = Object.entries(failureTable).filter(([name]) => row.some((part) => name.includes(part)));
+if (rows.length === 0) refuse(`--row: expected one of ${Object.keys(failureTable).join(', ')}`);
+
+const programs = ['client', 'registrars', 'server'].map((name) =>
+  join(import.meta.dirname, `programs/${name}.ts`),
+);
+const { folder, environment } = await preparePrograms(programs, { transport, checkout });
+
+for (const [name, phases] of rows) {
+  const site = new RealSite(folder, { ...environment, CLIENTS: chosen.join() });
+  try {
+    await site.open(chosen);
+    for (const phase of [healthy, ...phases]) {
+      const problems = await site.check(phase);
+      console.log(`${problems.length === 0 ? 'ok    ' : 'FAILED'} ${name}, ${phase.name}`);
+      for (const problem of problems) console.log(`         ${problem}`);
+      if (problems.length > 0) process.exitCode = 1;
+    }
+  } finally {
+    await site.close();
+  }
+}

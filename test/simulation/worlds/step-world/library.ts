@@ -1,0 +1,94 @@
+// What `serve` and `connect` put together, on the hosts of a virtual world.
+import { CallScheduler, CallServer } from '@rserpool/rpc-engine';
+import type { JournalCipher, RunningCall, ServedCall } from '@rserpool/rpc-engine';
+import { ServedSession, plainCookies } from '@rserpool/pool-engine';
+import type { ElementService, ServiceContext, UserProcess } from '@rserpool/virtual-network';
+import type { CallingPool } from '../../../../packages/rpc/src/client/calling-pool.ts';
+import { Handlers } from '../../../../packages/rpc/src/server/handlers.ts';
+import type { ServiceOptions } from '../../../../packages/rpc/src/server/serve-options.ts';
+import { digest } from '../../../../packages/rpc/src/server/state-keys.ts';
+import { journalCiphers } from '../../../../packages/rpc/src/steps/journal-ciphers.ts';
+import type { Books } from './books.ts';
+import { newCallClient } from '@rserpool/testkit';
+
+export { CallError } from '../../../../packages/rpc/src/calls/call-error.ts';
+export type { Call, CallOptions } from 'rserpool/rpc';
+export { sessionOf } from '../../../../packages/rpc/src/client/session-of.ts';
+export { callByName, remoteObject, saveSession } from '../../../../packages/rpc/src/client/remote-object.ts';
+export type { RemoteParts } from '../../../../packages/rpc/src/client/remote-object.ts';
+export type { CallingPool };
+
+export const drainTimeoutMs = 400;
+
+/** Starts the steps of a call that has neither a session nor a key, as a server of 0.8.0 may. Any other server must then continue it. */
+class KeylessHandlers extends Handlers {
+  override run(served: ServedCall, state: object): RunningCall {
+    return super.run(Object.defineProperty(served, 'isResumable', { value: true }), state);
+  }
+}
+
+export function serviceOf(
+  books: Books,
+  { host, poolHandle, seal, accepts }: ServiceContext,
+  handlers: object,
+  options: ServiceOptions<object, unknown>,
+  demandsNoKey = false,
+): ElementService {
+  const servers: CallServer[] = [];
+  const ciphers = journalCiphers('pool', () => [new Uint8Array(32)]);
+  const watched = (cipher: JournalCipher): JournalCipher => ({
+    open: (segment, previous) => cipher.open(segment, previous),
+    seal(data, previous) {
+      const segment = cipher.seal(data, previous);
+      books.onSealed(segment, data);
+      return segment;
+    },
+  });
+  const parts = {
+    host,
+    digest,
+    service: new (demandsNoKey ? KeylessHandlers : Handlers)('pool', handlers, options, () => undefined),
+    scheduler: new CallScheduler(host),
+    sealing: {
+      poolHandle,
+      keys: [{ fingerprint: 'only', seal }] as const,
+      wallClockMs: () => host.nowMs(),
+      maxTokenAgeMs: Infinity,
+    },
+    ciphers: {
+      ofSecret: (secret: string) => watched(ciphers.ofSecret(secret)),
+      ofCall(name: string) {
+        const cipher = ciphers.ofCall(name);
+        return typeof cipher === 'string' ? cipher : watched(cipher);
+      },
+    },
+  };
+  return {
+    sessionCount: 0,
+    accept: (association) =>
+      new ServedSession(association, { host, poolHandle, seal: plainCookies }, (session) => {
+        if (!accepts()) session.reject();
+        const server = new CallServer(session, parts);
+        servers.push(server);
+        return server;
+      }),
+    handOverAll() {
+      for (const server of servers) server.leave(drainTimeoutMs / 2);
+    },
+  };
+}
+
+export function poolOf(books: Books, user: UserProcess, name: string): CallingPool {
+  const onFailover = (): void => void books.count('failovers');
+  const pool: Partial<Record<keyof CallingPool, unknown>> = {
+    name,
+    host: user.host,
+    timers: globalThis, // `runUntil` makes them virtual
+    timeoutMs: 3_000,
+    waitingHooks: new Set(),
+    client: newCallClient(user, name, { silenceTimeoutMs: 600, connectTimeoutMs: 400, onFailover }),
+    obstacleOf: () => 'a fault',
+    onSaved: () => undefined,
+  };
+  return pool as CallingPool; // the rest of it opens sockets
+}
