@@ -33,7 +33,7 @@ export const saraMutations: readonly Mutation[] = [
   {
     name: 'hangs-up-once',
     broken: 'the callers of a dead server get one BYE, which may be lost',
-    file: 'sessions/sip/outbox.ts',
+    file: 'sessions/sip/sip-sender.ts',
     from: 'this.#request(bye,',
     to: 'this.send(bye,',
   },
@@ -76,7 +76,7 @@ export const saraMutations: readonly Mutation[] = [
     name: 'asked-twice',
     broken: 'an INVITE that comes twice while a server is being looked for goes to two servers',
     file: 'sessions/sip/sip-protocol.ts',
-    from: 'this.outbox.transactions.suspend(request)',
+    from: 'this.sipSender.transactions.suspend(request)',
     to: '(): boolean => true',
   },
   {
@@ -138,7 +138,7 @@ export const saraMutations: readonly Mutation[] = [
   {
     name: 'subscribers-not-told',
     broken: 'a subscription ends without a NOTIFY',
-    file: 'sessions/sip/outbox.ts',
+    file: 'sessions/sip/sip-sender.ts',
     from: 'told.includes(caller) ? dialogs : []',
     to: 'dialogs.slice(0, 0)',
   },

@@ -1,7 +1,7 @@
 import type { ChildProcess, Serializable, SpawnOptions } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { beginProcess } from './child-process.ts';
-import { Inbox } from './inbox.ts';
+import { ProcessOutput } from './process-output.ts';
 
 type OutputName = 'stdout' | 'stderr';
 
@@ -37,11 +37,11 @@ process.once('exit', () => running.forEach((child) => child.kill('SIGKILL')));
  * ended, and it is killed when this process exits.
  */
 export class Subprocess<Message = unknown> {
-  readonly stdout: Inbox<string>;
+  readonly stdout: ProcessOutput<string>;
   /** Also has the reason if the process could not start. */
-  readonly stderr: Inbox<string>;
+  readonly stderr: ProcessOutput<string>;
   /** What it has passed to `process.send`. */
-  readonly messages = new Inbox<Message>();
+  readonly messages = new ProcessOutput<Message>();
   /** Resolves after its last line of output. */
   readonly ended: Promise<Exit>;
   /** Missing if it could not start. */
@@ -51,8 +51,8 @@ export class Subprocess<Message = unknown> {
   constructor(command: readonly string[], options: SubprocessOptions = {}) {
     const [program = '', ...args] = command;
     const { cwd, env, detached, stdin = 'pipe', stdout = 'pipe', stderr = 'pipe' } = options;
-    this.stdout = new Inbox(options.keptLines);
-    this.stderr = new Inbox(options.keptLines);
+    this.stdout = new ProcessOutput(options.keptLines);
+    this.stderr = new ProcessOutput(options.keptLines);
     const { child, started } = beginProcess(program, args, {
       ...{ cwd, env, detached, windowsHide: true },
       stdio: [stdin, stdout, stderr, ...(options.ipc === true ? ['ipc' as const] : [])],
@@ -149,7 +149,7 @@ export class Subprocess<Message = unknown> {
       const how = exit.signal ?? (exit.code === null ? 'it could not start' : `exit code ${exit.code}`);
       return new Error(`${name} has ended (${how})${lastLines === '' ? '' : `: ${lastLines}`}`);
     };
-    for (const inbox of [this.stdout, this.stderr, this.messages]) inbox.close(error);
+    for (const output of [this.stdout, this.stderr, this.messages]) output.close(error);
     return exit;
   }
 }

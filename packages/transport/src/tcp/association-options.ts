@@ -3,7 +3,7 @@ import type { Association, AssociationHandler } from '@rserpool/pool-engine';
 import { encodeControlFrame, type HelloFrame, type MessageTransport } from '@rserpool/wire';
 import type { TransportLimits, TransportTiming } from '../limits.ts';
 import type { TransportLog } from '../transport-log.ts';
-import type { InboxOptions } from './inbox.ts';
+import type { HeldFramesOptions } from './held-frames.ts';
 import type { SharedIntervals } from './shared-intervals.ts';
 
 export interface TcpAssociationOptions {
@@ -11,7 +11,7 @@ export interface TcpAssociationOptions {
   readonly limits: TransportLimits;
   readonly timing: TransportTiming;
   readonly log: TransportLog;
-  readonly budgets: InboxOptions['budgets'];
+  readonly budgets: HeldFramesOptions['budgets'];
   /** The transport's timers for heartbeats. Default: the association has its own timer. */
   readonly intervals?: SharedIntervals;
   /** Accept a peer that uses ASAP without framing. */

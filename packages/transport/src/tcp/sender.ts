@@ -3,7 +3,7 @@ import { PayloadProtocol } from '@rserpool/pool-engine';
 import type { Message } from '@rserpool/pool-engine';
 import { nextTick, setImmediate } from '@rserpool/runtime';
 import { encodeControlFrame } from '@rserpool/wire';
-import { Outbox } from '../outbox.ts';
+import { UnacknowledgedMessages } from '../unacknowledged-messages.ts';
 import { currentTurn, isCurrentTurn } from './turns.ts';
 import type { Receipt } from './receipt.ts';
 import { batchFrames } from './write-batch.ts';
@@ -27,7 +27,7 @@ export interface SenderOptions {
  * of the event loop is sent in one write. While the socket is full, messages wait here and not in the socket.
  */
 export class Sender {
-  readonly outbox = new Outbox();
+  readonly unacknowledged = new UnacknowledgedMessages();
   /** CLOSE was written to the socket, so no further message may follow. */
   closeSent = false;
   /** The socket has returned false from `write`. Its event 'drain' resets this. */
@@ -69,7 +69,7 @@ export class Sender {
 
   /** @param ackNow ask for an immediate acknowledgement, because the caller waits for room */
   add(message: Message, ackNow: boolean): void {
-    this.outbox.add(message);
+    this.unacknowledged.add(message);
     this.#ackNow ||= ackNow;
     this.schedule();
   }
@@ -93,16 +93,16 @@ export class Sender {
 
   /** Whether an ACK has no news but that a part of the next message has arrived. */
   repeats(count: number): boolean {
-    return count === this.#acknowledgedCount && this.outbox.sentCount > 0;
+    return count === this.#acknowledgedCount && this.unacknowledged.sentCount > 0;
   }
 
   /** @returns false if the peer acknowledges messages that were never sent */
   acknowledged(count: number): boolean {
     const newly = (count - this.#acknowledgedCount) >>> 0;
-    if (newly > this.outbox.sentCount) return false;
+    if (newly > this.unacknowledged.sentCount) return false;
     if (newly === 0) return true;
     this.#acknowledgedCount = count;
-    this.outbox.acknowledge(newly);
+    this.unacknowledged.acknowledge(newly);
     this.#options.onAcknowledged();
     return true;
   }
@@ -146,14 +146,14 @@ export class Sender {
   #takeBatch(): Message[] | undefined {
     const messages: Message[] = [];
     for (let bytes = 0; bytes < batchBytes && !this.closeSent;) {
-      const next = this.outbox.nextUnsent;
+      const next = this.unacknowledged.nextUnsent;
       if (next === undefined) break;
       const objection = this.#objection(next);
       if (objection !== undefined) {
         this.#options.onUnsendable(objection);
         return undefined;
       }
-      this.outbox.markSent();
+      this.unacknowledged.markSent();
       messages.push(next);
       bytes += next.data.length;
     }
@@ -177,13 +177,13 @@ export class Sender {
     const hasAck = receipt.isDue || (messages.length > 0 && receipt.isPending);
     const ackCount = hasAck ? receipt.acknowledge() : undefined;
     const after: Uint8Array[] = [];
-    if (this.#closing && !this.closeSent && this.outbox.unsentCount === 0) {
+    if (this.#closing && !this.closeSent && this.unacknowledged.unsentCount === 0) {
       this.closeSent = true;
       after.push(encodeControlFrame({ type: 'close', count: receipt.acknowledge() }));
     }
     if (!hasAck && before.length + messages.length + after.length === 0) return false;
     this.#write(batchFrames({ before, ackCount, messages, ackNow: this.#ackNow, after }));
-    if (this.outbox.unsentCount === 0) this.#ackNow = false;
+    if (this.unacknowledged.unsentCount === 0) this.#ackNow = false;
     return true;
   }
 
@@ -216,12 +216,12 @@ export class Sender {
   /** Without framing there are no acknowledgements, so a message counts as delivered when the kernel has accepted it. */
   #writeBare(messages: readonly Message[]): boolean {
     const { socket } = this.#options;
-    if (this.#closing && this.outbox.unsentCount === 0) this.closeSent = true;
+    if (this.#closing && this.unacknowledged.unsentCount === 0) this.closeSent = true;
     socket.cork();
     for (const message of messages) {
       const onWritten = (error?: Error | null): void => {
         if (error != null || this.#mode === 'stopped') return;
-        this.outbox.acknowledge(1);
+        this.unacknowledged.acknowledge(1);
         this.#options.onAcknowledged();
       };
       if (!socket.write(message.data, onWritten)) this.socketFull = true;

@@ -6,7 +6,7 @@ import { encodeControlFrame, FrameDecoder, printable } from '@rserpool/wire';
 import type { DataFrame, DecodedFrame, HelloFrame, MalformedFrame, MessageTransport } from '@rserpool/wire';
 import { heartbeatTimesOf, helloOf, type TcpAssociationOptions } from './association-options.ts';
 import { Heartbeat, maxControlFrameBytes } from './heartbeat.ts';
-import { Inbox } from './inbox.ts';
+import { HeldFrames } from './held-frames.ts';
 import { PhaseTimeout } from './phase-timeout.ts';
 import { Receipt } from './receipt.ts';
 import type { RepeatedHandshake } from './repeated-handshake.ts';
@@ -42,7 +42,7 @@ export class TcpAssociation implements Association {
   readonly #decoder: FrameDecoder;
   readonly #heartbeat: Heartbeat;
   readonly #receipt: Receipt;
-  readonly #inbox: Inbox;
+  readonly #heldFrames: HeldFrames;
   readonly #sender: Sender;
   #handler: AssociationHandler | undefined;
   #localTransport: MessageTransport = tcpTransportOf(undefined, undefined);
@@ -80,7 +80,7 @@ export class TcpAssociation implements Association {
     this.#heartbeat = new Heartbeat(options.intervals);
     this.#receipt = new Receipt(timing.acknowledgeDelayMs, () => this.#sender.schedule());
     const [address = ''] = this.#remoteTransport.addresses;
-    this.#inbox = new Inbox({ limits, receipt: this.#receipt, budgets: options.budgets, address });
+    this.#heldFrames = new HeldFrames({ limits, receipt: this.#receipt, budgets: options.budgets, address });
     this.#sender = new Sender({
       socket,
       receipt: this.#receipt,
@@ -120,7 +120,7 @@ export class TcpAssociation implements Association {
   }
 
   get unreadBytes(): number {
-    return this.#sender.outbox.bytes;
+    return this.#sender.unacknowledged.bytes;
   }
 
   get peerSilenceMs(): number {
@@ -140,12 +140,12 @@ export class TcpAssociation implements Association {
     const { limits } = this.#options;
     checkMessage(message, limits.maxMessageBytes);
     if (!this.#acceptsMessages) return true;
-    const { outbox } = this.#sender;
-    const full = outbox.bytes + message.data.length > limits.highWaterBytes;
+    const { unacknowledged } = this.#sender;
+    const full = unacknowledged.bytes + message.data.length > limits.highWaterBytes;
     this.#owesWritable ||= full;
     this.#sender.add(message, full);
-    if (full) this.#inbox.makeRoomForPeer();
-    if (outbox.bytes > limits.maxBufferedBytes)
+    if (full) this.#heldFrames.makeRoomForPeer();
+    if (unacknowledged.bytes > limits.maxBufferedBytes)
       this.fail('aborted', `more than ${limits.maxBufferedBytes} bytes are waiting for the peer`);
     return !full;
   }
@@ -230,7 +230,7 @@ export class TcpAssociation implements Association {
   }
 
   /**
-   * Handles received frames. @returns true if there are no more, or false if other associations must be served first, if the inbox is full,
+   * Handles received frames. @returns true if there are no more, or false if other associations must be served first, if `#heldFrames` is full,
    * or if the association has ended
    */
   #deliver(): boolean {
@@ -245,12 +245,12 @@ export class TcpAssociation implements Association {
         return false;
       }
       // Without framing there is nothing but messages to read.
-      this.#isFull = this.#paused && this.#phase === 'up' && (this.#bare || this.#inbox.isFull);
+      this.#isFull = this.#paused && this.#phase === 'up' && (this.#bare || this.#heldFrames.isFull);
       if (this.#isFull) {
         this.#socket.pause();
         return false;
       }
-      const held = this.#paused ? undefined : this.#inbox.take();
+      const held = this.#paused ? undefined : this.#heldFrames.take();
       if (held !== undefined) {
         this.#notify((handler) => handler.onMessage(held));
         this.#answerClose();
@@ -259,7 +259,7 @@ export class TcpAssociation implements Association {
       const frame = this.#decoder.next();
       if (frame === undefined) {
         this.#decoder.keep(); // so that it takes no more memory than is counted
-        const refusal = this.#inbox.holdPart(this.#decoder.chargedBytes);
+        const refusal = this.#heldFrames.holdPart(this.#decoder.chargedBytes);
         if (refusal !== undefined) this.fail('aborted', refusal);
         return true;
       }
@@ -353,8 +353,8 @@ export class TcpAssociation implements Association {
     const { message, ackNow } = frame;
     if (this.#closedByPeer) this.fail('aborted', 'DATA after CLOSE');
     else if (this.#paused) {
-      this.#inbox.add(frame);
-      if (this.#owesWritable) this.#inbox.makeRoomForPeer();
+      this.#heldFrames.add(frame);
+      if (this.#owesWritable) this.#heldFrames.makeRoomForPeer();
     } else {
       this.#notify((handler) => handler.onMessage(message));
       if (!this.#bare && this.#isUp()) this.#receipt.received(message.data.length, ackNow);
@@ -363,7 +363,7 @@ export class TcpAssociation implements Association {
 
   /** The peer's CLOSE takes effect after its messages, which the application may still answer. */
   #answerClose(): void {
-    if (!this.#closedByPeer || !this.#inbox.isEmpty || !this.#isUp()) return;
+    if (!this.#closedByPeer || !this.#heldFrames.isEmpty || !this.#isUp()) return;
     this.#startClosing();
     this.#receipt.request();
     this.#endWhenDone();
@@ -380,7 +380,7 @@ export class TcpAssociation implements Association {
   }
 
   #notifyWritable(): void {
-    if (!this.#owesWritable || this.#sender.outbox.bytes > this.#options.limits.lowWaterBytes) return;
+    if (!this.#owesWritable || this.#sender.unacknowledged.bytes > this.#options.limits.lowWaterBytes) return;
     this.#owesWritable = false;
     if (this.#acceptsMessages) this.#notify((handler) => handler.onWritable());
   }
@@ -392,8 +392,8 @@ export class TcpAssociation implements Association {
 
   /** Ends the connection when both sides have sent CLOSE and acknowledged all messages. */
   #endWhenDone(): void {
-    if (this.#phase !== 'up' || !this.#sender.closeSent || this.#sender.outbox.sentCount > 0) return;
-    if (!this.#bare && (!this.#closedByPeer || !this.#inbox.isEmpty || this.#receipt.isPending)) return;
+    if (this.#phase !== 'up' || !this.#sender.closeSent || this.#sender.unacknowledged.sentCount > 0) return;
+    if (!this.#bare && (!this.#closedByPeer || !this.#heldFrames.isEmpty || this.#receipt.isPending)) return;
     this.#phase = 'ended';
     this.#heartbeat.stop();
     this.#socket.resume(); // a paused socket without framing would never notice its end
@@ -433,7 +433,7 @@ export class TcpAssociation implements Association {
     this.#heartbeat.stop();
     this.#receipt.stop();
     this.#sender.stop();
-    this.#lastMessages = this.#inbox.clear().reverse();
+    this.#lastMessages = this.#heldFrames.clear().reverse();
     if (wasUp && (this.#isDismissed || this.denial !== undefined)) endAfterWriting(this.#socket);
     else if (wasUp && (reason === 'lost' || this.#sender.socketFull)) reset(this.#socket);
     else this.#socket.destroy();
@@ -442,7 +442,7 @@ export class TcpAssociation implements Association {
         for (let last; (last = this.#lastMessages.pop()) !== undefined;) this.#handler?.onMessage(last);
       } finally {
         this.#acceptsMessages = false;
-        this.#handler?.onDown(reason, this.#sender.outbox.undelivered());
+        this.#handler?.onDown(reason, this.#sender.unacknowledged.undelivered());
       }
     };
     if (this.diagnosis === undefined) queueMicrotask(report);

@@ -25,7 +25,7 @@ export class DirectDispatcher extends SipProtocol {
       this.#note(call, message, 'client');
       deliver(call.server);
     };
-    const { transactions } = this.outbox;
+    const { transactions } = this.sipSender;
     if (!isRequest) transactions.onResponse(message);
     else if (transactions.absorbs(message)) return;
     if (isOwnCseq(message) || message.toTag === ownTag) return; // about what we have sent ourselves

@@ -85,7 +85,9 @@ export class Dispatcher extends SipProtocol {
       // The server may never have got an open call, and its caller waits twice as long after each copy, so none may be dropped.
       const isOpen = call.state === 'open';
       if (isOpen ? callerOf(call) === 'client' : (call.answeredAtMs ?? 0) >= sinceMs)
-        this.outbox.transactions.acceptFor({ headers: call.request }, answerAgainMs, { defersCopy: isOpen });
+        this.sipSender.transactions.acceptFor({ headers: call.request }, answerAgainMs, {
+          defersCopy: isOpen,
+        });
     }
   }
 
@@ -99,12 +101,12 @@ export class Dispatcher extends SipProtocol {
   /** A connection brings nothing more. @param wasOpen whether anything may have been delivered */
   onConnectionEnded(connection: string, wasOpen: boolean): void {
     this.#phones.onConnectionEnded(connection);
-    this.outbox.transactions.onTransportError(connection, wasOpen ? 'broken' : 'unreachable');
+    this.sipSender.transactions.onTransportError(connection, wasOpen ? 'broken' : 'unreachable');
   }
 
   /** Whether a response has yet to travel on a connection. */
   isInUse(connection: string): boolean {
-    return this.outbox.transactions.isInUse(connection);
+    return this.sipSender.transactions.isInUse(connection);
   }
 
   protected override onStillRinging(call: Call): void {
@@ -136,9 +138,9 @@ export class Dispatcher extends SipProtocol {
 
   /** Does for a call what only the other dispatcher's transactions would have done. */
   #resume(call: Call): void {
-    if (isGivenUp(call)) this.outbox.tellEnd(call);
+    if (isGivenUp(call)) this.sipSender.tellEnd(call);
     else if (call.topics?.includes(unacknowledged) === true)
-      this.outbox.answerFirst(call, statusLine(call), 'repeat');
+      this.sipSender.answerFirst(call, statusLine(call), 'repeat');
     else if (isLiveCall(call)) this.#failures.check(call);
   }
 
@@ -148,7 +150,7 @@ export class Dispatcher extends SipProtocol {
     const headers = withSource(request.headers, from);
     const to = viaAddress({ headers });
     if (to?.host === from.host && to.transport === from.transport)
-      this.outbox.answer({ method: request.method, headers }, request.rejection, at ?? 'client');
+      this.sipSender.answer({ method: request.method, headers }, request.rejection, at ?? 'client');
   }
 
   #onRequest(received: SipMessage, source: SipAddress, at: Side | undefined): void {
@@ -171,7 +173,7 @@ export class Dispatcher extends SipProtocol {
     const sender = { from, server, mayBeServer };
     const legs = this.calls.legs(request.callId);
     const first = toTag === '' || method === 'ACK' ? this.#legBegunBefore(legs, request, sender) : undefined;
-    if (this.outbox.transactions.absorbs(request, () => this.#onRequest(received, source, at))) return;
+    if (this.sipSender.transactions.absorbs(request, () => this.#onRequest(received, source, at))) return;
     if ((method === 'ACK' && toTag === ownTag) || !this.#isValid(request, sender)) return;
 
     if (first !== undefined) this.#onFirstAgain(first, request, sender);
@@ -215,20 +217,20 @@ export class Dispatcher extends SipProtocol {
     const { method } = request;
     const callee = call[otherSide(caller)];
     if (method === 'CANCEL') this.#attempts.end(call);
-    if (method === 'CANCEL' && isOver(call)) this.outbox.answer(request, '200 OK', caller);
+    if (method === 'CANCEL' && isOver(call)) this.sipSender.answer(request, '200 OK', caller);
     else if (
       method === 'CANCEL' &&
       isUnanswered(call) &&
-      this.outbox.transactions.hasDeferredCopy({ headers: call.request })
+      this.sipSender.transactions.hasDeferredCopy({ headers: call.request })
     ) {
-      this.outbox.answer(request, '200 OK', caller);
+      this.sipSender.answer(request, '200 OK', caller);
       this.#failures.cancel(call);
     } else if (method === 'CANCEL' || method === 'ACK') this.#forward(call, request, caller, callee);
     else if (call.state === 'ended' && call.endReason === 'server-lost' && caller === 'client')
-      this.outbox.answer(request, unavailable, caller); // the 200 was lost, so our BYE meant nothing to it
+      this.sipSender.answer(request, unavailable, caller); // the 200 was lost, so our BYE meant nothing to it
     else if (method === 'INVITE' && call.state === 'ended') this.refusals.drop('late-copy', from, request);
     else if (isGivenUp(call) || (callee.transport !== undefined && isDone(call, method)))
-      this.outbox.answer(request, statusLine(call), caller);
+      this.sipSender.answer(request, statusLine(call), caller);
     else this.#forwardFirst(call, request);
   }
 
@@ -247,7 +249,7 @@ export class Dispatcher extends SipProtocol {
     const call = showsClient ? this.#phones.follow(match.call, sender.from) : match.call;
     const to = hopTo(call, dialog, otherSide(asker));
     if (method === 'BYE' && isOver(call) && (dialog?.call !== 'confirmed' || isGivenUp(call)))
-      this.outbox.answer(request, '200 OK', asker); // the answer was lost, and the other side may be gone by now
+      this.sipSender.answer(request, '200 OK', asker); // the answer was lost, and the other side may be gone by now
     else if (
       method === 'BYE' &&
       dialog !== undefined &&
@@ -256,7 +258,7 @@ export class Dispatcher extends SipProtocol {
     ) {
       // The media has outlived its server, which cannot tell the other phone.
       this.calls.put(afterBye(call, dialog, asker));
-      this.outbox.answer(request, '200 OK', asker);
+      this.sipSender.answer(request, '200 OK', asker);
       for (const leg of this.calls.legs(call.id))
         if (leg.server.elementId === call.server.elementId) this.endOrphan(leg);
     } else if (
@@ -316,7 +318,7 @@ export class Dispatcher extends SipProtocol {
       isWebRtc(request)
     ) {
       this.refusals.drop('needs-media-bypass', call.client, request);
-      this.outbox.answer(request, '488 WebRTC Needs Media Bypass', asker);
+      this.sipSender.answer(request, '488 WebRTC Needs Media Bypass', asker);
       return;
     }
     const body = this.pass(call, request, asker, side);
@@ -328,13 +330,13 @@ export class Dispatcher extends SipProtocol {
     const sourced = { ...request, headers: withSourceHeader(request, asker, this.options.sourceHeader) };
     const headers = forwardedHeaders(this.own, call, sourced, asker, to);
     const message = { start: request.start, headers, body };
-    const { transactions } = this.outbox;
+    const { transactions } = this.sipSender;
     const from = viaAddress(request);
     const isCall = method === 'INVITE' && request.toTag === '' && asker === 'client';
     if (method === 'ACK' || (from?.transport ?? to.transport) === undefined) {
       if (isCall && call.state === 'open') transactions.acceptFor(request, answerAgainMs);
       else if (call.tried !== undefined) transactions.forget(request); // the last server may have had a connection
-      this.outbox.send(message, to, side);
+      this.sipSender.send(message, to, side);
       return;
     }
     // Whoever uses a connection relies on it: it repeats nothing, and expects no copies.
@@ -354,7 +356,7 @@ export class Dispatcher extends SipProtocol {
     const key = callKey({ id: response.callId, leg: Number(legIn(via) ?? 0) });
     const call = named !== undefined && this.own.has(named) ? this.calls.get(key) : undefined;
     if (call === undefined || attempt === undefined) {
-      this.outbox.transactions.onResponse(response);
+      this.sipSender.transactions.onResponse(response);
       if (response.method === 'OPTIONS' && response.cseq === probeCseq && call !== undefined)
         this.#phones.onProbeResponse(call, response, from);
       else if (!isOwnCseq(response)) this.refusals.drop('stray-response', from, response);
@@ -368,14 +370,14 @@ export class Dispatcher extends SipProtocol {
       this.refusals.drop('wrong-source', from, response);
       return;
     }
-    this.outbox.transactions.onResponse(response);
+    this.sipSender.transactions.onResponse(response);
     const isFirst = isOfFirstRequest(call, response, otherSide(side));
     const isOnce = from.transport !== undefined;
     const dismiss = (): void => {
       // A phone that was given up for its lost connection responds over a new one.
       const client = side === 'client' && from.transport !== undefined ? from : call.client;
       if (isFirst && response.method === 'INVITE')
-        this.outbox.dismiss({ ...call, client, server: former ?? call.server }, response, branch);
+        this.sipSender.dismiss({ ...call, client, server: former ?? call.server }, response, branch);
     };
     if (former !== undefined || (isFirst && call.state === 'refused' && isGivenUp(call))) dismiss();
     else if (isFirst && response.status === 503)
@@ -430,7 +432,7 @@ export class Dispatcher extends SipProtocol {
     const known = awaitsAck ? { ...call, topics: [...(call.topics ?? []), unacknowledged] } : call;
     if (response.method === 'REGISTER' && isFirst && asker === 'client')
       this.#phones.onRegisterResponse(call, response);
-    const way = this.outbox.wayBack(to, call, asker);
+    const way = this.sipSender.wayBack(to, call, asker);
     const body = this.pass(known, response, asker, asker, (leg, sent) =>
       asker === 'client' ? withOwedResponse(this, leg, { ...response, headers, body: sent }, way) : leg,
     );
@@ -440,7 +442,7 @@ export class Dispatcher extends SipProtocol {
     }
     const onward = { ...response, headers, body };
     const duty = isOnce ? 'repeat' : settles && status < 300 ? 'keep' : undefined;
-    this.outbox.transactions.respond(onward, way, asker, duty);
+    this.sipSender.transactions.respond(onward, way, asker, duty);
     if (response.method === 'CANCEL' && status === 481) this.#failures.onCancelUnmatched(call, response);
   }
 }

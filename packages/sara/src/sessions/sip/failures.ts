@@ -77,8 +77,8 @@ export class Failures {
     if (this.#protocol.host.isConnected(clientOf(call))) return;
     if (callerOf(call) === 'client') this.onCallerLost(call);
     else {
-      const invite = { headers: withHeader(call.request, 'Via', this.#protocol.outbox.firstVia(call)[1]) };
-      this.#protocol.outbox.transactions.resume(invite, clientOf(call), 'client', (failure) => {
+      const invite = { headers: withHeader(call.request, 'Via', this.#protocol.sipSender.firstVia(call)[1]) };
+      this.#protocol.sipSender.transactions.resume(invite, clientOf(call), 'client', (failure) => {
         const later = this.#now(call);
         if (later !== undefined) this.#giveUp(later, statusFor(later, 'client', failure), false);
       });
@@ -87,13 +87,14 @@ export class Failures {
 
   /** Ends a cancelled call in place of a callee that may never have got the INVITE. No later copy of that INVITE goes on. */
   cancel(call: Call, told?: readonly Side[]): void {
-    const { host, outbox } = this.#protocol;
-    outbox.end({ ...call, endedAtMs: host.dateMs() }, 'cancelled', 487, told);
+    const { host, sipSender } = this.#protocol;
+    sipSender.end({ ...call, endedAtMs: host.dateMs() }, 'cancelled', 487, told);
   }
 
   /** The callee has responded to a CANCEL with 481. If the INVITE was lost, its next copy would ring with nobody left to cancel it. */
   onCancelUnmatched(call: Call, response: SipMessage): void {
-    const isOfInvite = branchOf(response) === branchOf({ headers: [this.#protocol.outbox.firstVia(call)] });
+    const isOfInvite =
+      branchOf(response) === branchOf({ headers: [this.#protocol.sipSender.firstVia(call)] });
     if (isOfInvite && isLiveCall(call) && isUnanswered(call)) this.cancel(call, [callerOf(call)]);
   }
 
@@ -109,16 +110,16 @@ export class Failures {
   #giveUp(call: Call, status: number, mayRing: boolean): void {
     if (call.state !== 'open') return;
     this.#attempts.end(call);
-    this.#protocol.outbox.end(call, 'no-answer', status, mayRing ? undefined : [callerOf(call)]);
+    this.#protocol.sipSender.end(call, 'no-answer', status, mayRing ? undefined : [callerOf(call)]);
   }
 
   /** The subscriber's lamp is wrong now, and the server may drop the subscription without a word (RFC 6665 section 4.2.2). */
   #onNotifyLost(sent: Call): void {
-    const { calls, host, outbox } = this.#protocol;
+    const { calls, host, sipSender } = this.#protocol;
     const call = this.#now(sent);
     if (call?.kind !== 'subscription' || isGivenUp(call)) return;
     const keptMs = Math.max(call.keptMs ?? 0, sent.keptMs ?? 0); // the NOTIFY may have been the last one
-    if (host.isConnected(call.client)) outbox.end({ ...call, keptMs }, 'no-answer');
+    if (host.isConnected(call.client)) sipSender.end({ ...call, keptMs }, 'no-answer');
     else calls.put({ ...call, hasMissedNotify: true, keptMs });
   }
 
@@ -130,7 +131,7 @@ export class Failures {
     if (dialog === undefined) return;
     // Who has said BYE does not say it again, whatever the answer is.
     this.#protocol.calls.put(afterLostBye(call, dialog, asker));
-    if (failure === 'broken') this.#protocol.outbox.sendBye(call, dialog, side);
+    if (failure === 'broken') this.#protocol.sipSender.sendBye(call, dialog, side);
   }
 }
 

@@ -65,7 +65,7 @@ export class MediaTimeout {
     else
       for (const leg of legs) {
         const endedAtMs = Math.max(leg.answeredAtMs ?? 0, host.dateMs() - silenceMs);
-        this.#protocol.outbox.end({ ...leg, endedAtMs }, 'silence');
+        this.#protocol.sipSender.end({ ...leg, endedAtMs }, 'silence');
       }
   }
 

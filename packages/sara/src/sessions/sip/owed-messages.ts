@@ -48,7 +48,7 @@ export function withPendingBye({ calls }: SipProtocol, leg: Call): Call {
 }
 
 /** Moves a leg to another flow, and sends there what its phone is owed. @returns the moved leg */
-export function moveLeg({ calls, outbox }: SipProtocol, leg: Call, client: SipAddress): Call {
+export function moveLeg({ calls, sipSender }: SipProtocol, leg: Call, client: SipAddress): Call {
   const { owed = [] } = leg;
   // A phone that reconnects again and again must not keep its ended legs for ever.
   const leftMs = calls.leftMs(callKey(leg));
@@ -62,8 +62,8 @@ export function moveLeg({ calls, outbox }: SipProtocol, leg: Call, client: SipAd
     owed: leg.state === 'refused' ? owed : [],
   };
   calls.put(moved);
-  for (const response of owed) outbox.transactions.respond(response, client, 'client');
-  if (leg.isByeOwed === true || isGivenUp(leg)) outbox.tellEnd(moved, ['client']);
-  else if (leg.hasMissedNotify === true) outbox.end(moved, 'no-answer');
+  for (const response of owed) sipSender.transactions.respond(response, client, 'client');
+  if (leg.isByeOwed === true || isGivenUp(leg)) sipSender.tellEnd(moved, ['client']);
+  else if (leg.hasMissedNotify === true) sipSender.end(moved, 'no-answer');
   return moved;
 }

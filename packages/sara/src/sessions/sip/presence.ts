@@ -36,7 +36,7 @@ export function probeDialog(protocol: SipProtocol, call: Call): void {
   const dialog = mediaDialog(call);
   if (dialog === undefined || !isPhoneCall(protocol, call)) return;
   const mayHaveDiscarded = call.isBypassed === true || isWebSocket(call.client);
-  if (mayHaveDiscarded || isUnconfirmed(call)) protocol.outbox.sendProbe(call, dialog);
+  if (mayHaveDiscarded || isUnconfirmed(call)) protocol.sipSender.sendProbe(call, dialog);
 }
 
 /** Whether it is an answered call of a phone. The connection of a proxy or trunk says nothing about its calls. */

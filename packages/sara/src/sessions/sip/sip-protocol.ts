@@ -15,7 +15,7 @@ import { dialogsOf } from './dialog.ts';
 import { legsBegunBy, newLeg, senderSide } from './legs.ts';
 import type { Sender } from './legs.ts';
 import type { Description } from './offer-answer.ts';
-import { Outbox } from './outbox.ts';
+import { SipSender } from './sip-sender.ts';
 import { OwnAddresses } from './own-addresses.ts';
 import { unavailable } from './own-messages.ts';
 import { isUnconfirmed } from './phone-identity.ts';
@@ -49,7 +49,7 @@ const interrupted = 480;
 /** How SIP sessions begin and end, whether the dispatcher is their proxy or only watches them. */
 export abstract class SipProtocol extends Protocol {
   protected readonly own = new OwnAddresses(this.options);
-  readonly outbox: Outbox = new Outbox(this, this.own);
+  readonly sipSender: SipSender = new SipSender(this, this.own);
   /** Servers whose subscriptions are being ended. */
   readonly #gone = new Set<number>();
   readonly #events: CallTableEvents;
@@ -70,10 +70,10 @@ export abstract class SipProtocol extends Protocol {
 
   override onActive(): void {
     super.onActive();
-    this.outbox.transactions.forgetForwarded();
+    this.sipSender.transactions.forgetForwarded();
     // The other dispatcher may have had no time to tell both sides.
     inSlices(this.host, this.calls.walkOf('given-up'), (call) => {
-      if (call.endReason === 'server-lost') this.outbox.tellEnd(call);
+      if (call.endReason === 'server-lost') this.sipSender.tellEnd(call);
     });
   }
 
@@ -84,7 +84,7 @@ export abstract class SipProtocol extends Protocol {
   }
 
   override endRinging(call: Call): void {
-    this.outbox.end(call, 'no-answer', interrupted);
+    this.sipSender.end(call, 'no-answer', interrupted);
   }
 
   override endSubscriptions(elementId: number): void {
@@ -94,16 +94,16 @@ export abstract class SipProtocol extends Protocol {
     const end = (call: Call): void => {
       if (!host.isActive() || call.kind !== 'subscription' || call.state !== 'established') return;
       // A drained server that is itself the subscriber would only subscribe again.
-      if (callerOf(call) === 'client' || host.isDead(elementId)) this.outbox.end(call, 'server-lost');
+      if (callerOf(call) === 'client' || host.isDead(elementId)) this.sipSender.end(call, 'server-lost');
     };
     inSlices(host, calls.walkOf(elementId), end, () => this.#gone.delete(elementId), resubscribePauseMs);
   }
 
   protected endOrphan(call: Call): void {
-    if (isLiveCall(call)) this.outbox.end(call, 'server-lost');
+    if (isLiveCall(call)) this.sipSender.end(call, 'server-lost');
     else if (call.state === 'open') {
       // If this answer is lost, the request comes again, and is then a new one.
-      if (callerOf(call) === 'client') this.outbox.answerFirst(call, unavailable);
+      if (callerOf(call) === 'client') this.sipSender.answerFirst(call, unavailable);
       this.calls.remove(callKey(call));
     }
   }
@@ -126,14 +126,14 @@ export abstract class SipProtocol extends Protocol {
     this.refusals.drop(reason, sender.from, request);
     // A 481 would end a call that the other dispatcher may bring back in a moment.
     if (reason !== 'unknown-dialog' || !this.host.mayLackCalls())
-      this.outbox.answer(request, rejections[reason], senderSide(sender));
+      this.sipSender.answer(request, rejections[reason], senderSide(sender));
   }
 
   /** A client that hears nothing sends its request up to seven times. If each were decided anew, nearly everybody would get in. */
   protected refuse(request: SipMessage, side: Side, reason: RefusalReason): void {
     const isPing = request.method === 'OPTIONS';
     if (!isPing) this.refusals.counts[reason]++;
-    this.outbox.answer(request, unavailable, side, isPing ? undefined : 'keep');
+    this.sipSender.answer(request, unavailable, side, isPing ? undefined : 'keep');
   }
 
   /** Whether a request may begin a leg. If not, it has been dealt with. */
@@ -144,14 +144,14 @@ export abstract class SipProtocol extends Protocol {
       call.kind === undefined && firstRequestOf(call).cseq > request.cseq;
     if (server === undefined && !this.host.isAllowed(from.host) && !this.own.has(from))
       this.reject(request, sender, 'source-not-allowed');
-    else if (request.method === 'CANCEL' && this.outbox.transactions.isTrying(request)) {
+    else if (request.method === 'CANCEL' && this.sipSender.transactions.isTrying(request)) {
       // Its INVITE still waits for a server or an address.
       const invite = {
         method: 'INVITE',
         headers: withHeader(request.headers, 'CSeq', `${request.cseq} INVITE`),
       };
-      this.outbox.answer(request, '200 OK', senderSide(sender), 'keep');
-      this.outbox.answer(invite, '487 Request Terminated', senderSide(sender), 'keep');
+      this.sipSender.answer(request, '200 OK', senderSide(sender), 'keep');
+      this.sipSender.answer(invite, '487 Request Terminated', senderSide(sender), 'keep');
     } else if (request.method === 'ACK' || request.method === 'CANCEL')
       this.reject(request, sender, 'unknown-dialog');
     else if (server === undefined && legsBegunBy(legs, request, sender).some(isLate))
@@ -174,7 +174,7 @@ export abstract class SipProtocol extends Protocol {
     ask: (onFound: (found: T) => void) => void,
     go: (found: T) => void,
   ): void {
-    const goOn = this.outbox.transactions.suspend(request);
+    const goOn = this.sipSender.transactions.suspend(request);
     ask((found) => {
       if (goOn() && this.host.isActive()) go(found); // or else it comes again, and another dispatcher answers
     });
@@ -193,7 +193,7 @@ export abstract class SipProtocol extends Protocol {
           ? this.admission.choose(servers, (elementId) => calls.countOf(elementId))
           : chooseServer(this, request, servers);
         if (typeof server === 'string') this.refuse(request, 'client', server);
-        else if (isPing) this.outbox.answer(request, '200 OK', 'client');
+        else if (isPing) this.sipSender.answer(request, '200 OK', 'client');
         else {
           const topic = affinityTopic(request, options.affinity);
           const topics = topic === undefined ? [] : [topic];
@@ -306,11 +306,11 @@ export abstract class SipProtocol extends Protocol {
     )
       this.calls.put(afterLostBye(call, dialog, closing.side));
     else if (call.state === 'open') {
-      if (silenceMs > timerCMs) this.outbox.end(call, 'no-answer', 408);
+      if (silenceMs > timerCMs) this.sipSender.end(call, 'no-answer', 408);
       else this.onStillRinging?.(call);
     } else if (silenceMs > (this.options.silentCallMs ?? (call.isBypassed === true ? 12 : 1) * 3_600_000)) {
       // Media that does not pass the dispatcher may well flow on.
-      if (call.streams.length > 0) this.outbox.end({ ...call, endedAtMs: this.host.dateMs() }, 'silence');
+      if (call.streams.length > 0) this.sipSender.end({ ...call, endedAtMs: this.host.dateMs() }, 'silence');
       else this.calls.put({ ...call, state: 'ended', endReason: 'silence' });
     } else this.onStillTalking?.(call);
   }

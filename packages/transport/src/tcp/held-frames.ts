@@ -4,7 +4,7 @@ import type { DataFrame } from '@rserpool/wire';
 import type { TransportLimits } from '../limits.ts';
 import type { Receipt } from './receipt.ts';
 
-export interface InboxOptions {
+export interface HeldFramesOptions {
   readonly limits: TransportLimits;
   readonly receipt: Receipt;
   /** Bytes of all associations: in incomplete messages, and in those that wait for a paused application. */
@@ -20,13 +20,13 @@ const smallPartBytes = 4_096;
  * Messages that arrived for a paused application, oldest first. They are taken off the socket to reach the acknowledgements and heartbeats
  * behind them. As a rule they stay unacknowledged, and that is what stops the peer. The incomplete message after them is counted here too.
  */
-export class Inbox {
-  readonly #options: InboxOptions;
+export class HeldFrames {
+  readonly #options: HeldFramesOptions;
   /** Frames before index `first` are gone, and those before index `unacknowledged` are acknowledged. */
   #frames: (DataFrame | undefined)[] = [];
   #first = 0;
   #unacknowledged = 0;
-  /** Both count as the peer's outbox does. */
+  /** Both count as the peer's `UnacknowledgedMessages` does. */
   #bytes = 0;
   #acknowledgedBytes = 0;
   /** One of the frames says that the peer waits for room. */
@@ -34,7 +34,7 @@ export class Inbox {
   /** Received bytes of an incomplete message. */
   #partBytes = 0;
 
-  constructor(options: InboxOptions) {
+  constructor(options: HeldFramesOptions) {
     this.#options = options;
   }
 

@@ -1,11 +1,11 @@
-/** Chooses among the items of an {@link Inbox}. */
+/** Chooses among the items of a {@link ProcessOutput}. */
 export type Wanted<Item> = (item: Item) => boolean;
 
 /** What a child process has said, in order: its lines or its messages. A reader can wait for an item that has not arrived yet. */
-export class Inbox<Item> {
+export class ProcessOutput<Item> {
   readonly #items: Item[] = [];
   readonly #maxItems: number;
-  /** Each looks at the items again, after one has arrived or the inbox has closed. */
+  /** Each looks at the items again, after one has arrived or the output has closed. */
   readonly #readers = new Set<() => void>();
   #closedBy: (() => Error) | undefined;
 
@@ -30,7 +30,7 @@ export class Inbox<Item> {
     for (const read of this.#readers) read();
   }
 
-  /** The first wanted item, which stays in the inbox. */
+  /** The first wanted item, which is not taken. */
   find(wanted: Wanted<Item>, signal?: AbortSignal): Promise<Item> {
     return this.#read(wanted, 0, signal);
   }

@@ -2,7 +2,7 @@ import { messageOverheadBytes } from '@rserpool/pool-engine';
 import type { Message } from '@rserpool/pool-engine';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { Outbox } from '../src/outbox.ts';
+import { UnacknowledgedMessages } from '../src/unacknowledged-messages.ts';
 
 it('holds the unacknowledged messages, like a plain list', () => {
   const action = fc.oneof(
@@ -12,33 +12,33 @@ it('holds the unacknowledged messages, like a plain list', () => {
   );
   fc.assert(
     fc.property(fc.array(action, { maxLength: 200 }), (actions) => {
-      const outbox = new Outbox();
+      const unacknowledged = new UnacknowledgedMessages();
       let model: Message[] = [];
       let sent = 0;
       for (const step of actions) {
         if ('add' in step) {
           const message = { payloadProtocolId: model.length, streamId: 0, data: new Uint8Array(step.add) };
-          outbox.add(message);
+          unacknowledged.add(message);
           model.push(message);
         } else if ('send' in step) {
           for (let left = step.send; left > 0 && sent < model.length; left -= 1) {
-            expect(outbox.nextUnsent).toBe(model[sent]);
-            outbox.markSent();
+            expect(unacknowledged.nextUnsent).toBe(model[sent]);
+            unacknowledged.markSent();
             sent += 1;
           }
         } else {
           const count = Math.min(step.acknowledge, sent);
-          outbox.acknowledge(count);
+          unacknowledged.acknowledge(count);
           model = model.slice(count);
           sent -= count;
         }
-        expect(outbox.undelivered()).toEqual(model);
-        expect([outbox.sentCount, outbox.unsentCount]).toEqual([sent, model.length - sent]);
-        expect(outbox.bytes).toBe(
+        expect(unacknowledged.undelivered()).toEqual(model);
+        expect([unacknowledged.sentCount, unacknowledged.unsentCount]).toEqual([sent, model.length - sent]);
+        expect(unacknowledged.bytes).toBe(
           model.reduce((sum, { data }) => sum + data.length + messageOverheadBytes, 0),
         );
       }
-      expect(outbox.nextUnsent).toBe(model[sent]);
+      expect(unacknowledged.nextUnsent).toBe(model[sent]);
     }),
   );
 });

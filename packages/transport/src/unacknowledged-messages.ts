@@ -5,7 +5,7 @@ import type { Message } from '@rserpool/pool-engine';
  * The unacknowledged messages of an association, oldest first: those that were sent, and then those that were not. If the association is lost,
  * they are handed back. Their size determines the backpressure.
  */
-export class Outbox {
+export class UnacknowledgedMessages {
   /** Messages before index `first` are acknowledged, and messages before index `unsent` are sent. */
   #messages: (Message | undefined)[] = [];
   #first = 0;

@@ -24,7 +24,7 @@ import { Transactions, timerCMs } from './transactions.ts';
 import { branchFrom, viaAddress } from './via.ts';
 
 /** Sends what the dispatcher says in place of a client or a server. */
-export class Outbox {
+export class SipSender {
   readonly transactions: Transactions;
   readonly #host: DispatcherHost;
   readonly #calls: Protocol['calls'];
