@@ -1,4 +1,5 @@
 import { OperationError } from '@rserpool/operations';
+import { messageOf } from '@rserpool/runtime';
 import { CommanderError } from 'commander';
 import { ExitCode, exitCodeOf } from './exit-code.ts';
 import { buildProgram } from './program/program.ts';
@@ -43,6 +44,5 @@ function printError(text: string): void {
 }
 
 function errorText(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  return (error instanceof OperationError ? error.text : error.message).replaceAll('\n', '\nrserpool: ');
+  return (error instanceof OperationError ? error.text : messageOf(error)).replaceAll('\n', '\nrserpool: ');
 }

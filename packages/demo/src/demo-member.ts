@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { type NetworkOptions, PoolUser, Registrar, preSharedKeyTls } from '@rserpool/pool';
 import { jsonText } from '@rserpool/pool/internal';
+import { messageOf } from '@rserpool/runtime';
 import { fractalPool, PingPongClient, serveFractal, servePingPong } from '@rserpool/services';
 import { poolHandleText } from '@rserpool/wire';
 import { type DemoOrder, orderVariable } from './demo-order.ts';
@@ -124,7 +125,7 @@ process.stdin.on('end', () => process.exit()).resume();
 try {
   await run(JSON.parse(process.env[orderVariable] ?? '') as DemoOrder, leaving.signal); // from our own parent
 } catch (error) {
-  process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
+  process.stderr.write(`${messageOf(error)}\n`);
   process.exitCode = 1;
 }
 process.stdout.write('', () => process.exit());

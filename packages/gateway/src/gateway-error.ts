@@ -4,7 +4,3 @@ import { ErrorCode, RSerPoolError } from '@rserpool/pool';
 export function invalid(text: string): RSerPoolError {
   return new RSerPoolError(ErrorCode.invalidArgument, text);
 }
-
-export function messageOf(thrown: unknown): string {
-  return thrown instanceof Error ? thrown.message : String(thrown);
-}

@@ -2,8 +2,9 @@ import { once } from 'node:events';
 import { lstat, unlink } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { ErrorCode, type Log, RSerPoolError } from '@rserpool/pool';
+import { messageOf } from '@rserpool/runtime';
 import { addressOf, type HostAndPort } from './engines/server.ts';
-import { invalid, messageOf } from './gateway-error.ts';
+import { invalid } from './gateway-error.ts';
 import type { GatewayMetrics } from './metrics.ts';
 import { reset, socketOptions } from './pools/sockets.ts';
 

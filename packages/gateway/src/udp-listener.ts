@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { isWildcard } from '@rserpool/pool-engine';
+import { messageOf } from '@rserpool/runtime';
 import { logSendError } from '@rserpool/transport';
 import { addressOf, type HostAndPort } from './engines/server.ts';
-import { messageOf } from './gateway-error.ts';
 import { type Listener, listening, type ListenOptions } from './listener.ts';
 
 /** The sender of a datagram. */

@@ -1,7 +1,5 @@
 import { ErrorCode, RSerPoolError } from '@rserpool/pool';
-
-export const messageOf = (thrown: unknown): string =>
-  thrown instanceof Error ? thrown.message : String(thrown);
+import { messageOf } from '@rserpool/runtime';
 
 /** Whether a system call has failed with one of these. */
 export function hasCode(thrown: unknown, ...codes: readonly string[]): boolean {

@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ErrorCode, RSerPoolError, silent } from '@rserpool/pool';
 import type { Log } from '@rserpool/pool';
+import { messageOf } from '@rserpool/runtime';
 import { failureOf, runProcess, runProcessSync } from '@rserpool/runtime/child-process';
 import * as z from 'zod';
 import type { Permit } from './conversation.ts';
-import { messageOf } from './errors.ts';
 import { allowedSigners } from './engine/allowed-keys.ts';
 
 /*

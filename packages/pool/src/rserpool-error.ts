@@ -1,5 +1,6 @@
 import { types } from 'node:util';
 import { TransportError } from '@rserpool/pool-engine';
+import { messageOf } from '@rserpool/runtime';
 
 /** Every `code` that an {@link RSerPoolError} can have. */
 export const ErrorCode = {
@@ -82,7 +83,7 @@ export class RSerPoolError extends Error {
     if (thrown instanceof Error && thrown.name === 'AbortError') {
       return new RSerPoolError(ErrorCode.aborted, 'the operation was aborted', { cause: thrown });
     }
-    const text = thrown instanceof Error ? thrown.message : String(thrown);
+    const text = messageOf(thrown);
     if (
       thrown instanceof TransportError &&
       (thrown.code === 'message-size' || thrown.code === 'invalid-argument')

@@ -6,6 +6,7 @@ export { Inbox } from './inbox.ts';
 export { IncomingQueue } from './incoming-queue.ts';
 export { LateSends } from './late-sends.ts';
 export { eventLoopMeter, processorMeter } from './load-meters.ts';
+export { messageOf } from './message-of.ts';
 export { onAbort } from './on-abort.ts';
 export { maxTimerMs } from './reader-timeout.ts';
 export * from './real-time.ts';

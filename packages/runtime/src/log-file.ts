@@ -1,5 +1,6 @@
 import { constants } from 'node:fs';
 import { type FileHandle, open, stat } from 'node:fs/promises';
+import { messageOf } from './message-of.ts';
 import { sleep } from './real-time.ts';
 
 const defaultBatchMs = 50;
@@ -81,7 +82,7 @@ export class LogFile {
       if (this.#isClosed) return;
       let problem: string | undefined;
       const note = (thrown: unknown): void => {
-        problem = thrown instanceof Error ? thrown.message : String(thrown);
+        problem = messageOf(thrown);
       };
       await this.#followRotation().catch(note); // until there is a new file, the old one gets the lines
       await this.#writeBatch().catch(note);

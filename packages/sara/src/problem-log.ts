@@ -1,8 +1,5 @@
 import type { Log } from '@rserpool/pool';
-
-export function messageOf(thrown: unknown): string {
-  return thrown instanceof Error ? thrown.message : String(thrown);
-}
+import { messageOf } from '@rserpool/runtime';
 
 /** Logs the failures of something that is tried again and again: each cause once, and the first success afterwards. */
 export class ProblemLog {

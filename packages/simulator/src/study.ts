@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, extname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
+import { messageOf } from '@rserpool/runtime';
 import { readPolicySource } from '@rserpool/services/calcapp';
 import { parametersOf, pointsOf } from './experiment.ts';
 import type { Experiment, Parameter, Value } from './experiment.ts';
@@ -53,7 +54,7 @@ export async function loadStudy(path: string, changes = unchanged): Promise<Expe
     if (!('x' in study)) return studyOf(basename(path, extname(path)), study, changes, folder);
     return changeExperiment(placedIn(folder, experimentOf(study)), changes);
   } catch (cause) {
-    throw new RangeError(`${path}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
+    throw new RangeError(`${path}: ${messageOf(cause)}`, { cause });
   }
 }
 

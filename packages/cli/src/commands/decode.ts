@@ -4,6 +4,7 @@ import { pipeline, type Readable } from 'node:stream';
 import { constants, createGunzip } from 'node:zlib';
 import { CaptureDecoder, type CaptureNote, type DecodedMessage } from '@rserpool/capture';
 import type { Log } from '@rserpool/pool';
+import { messageOf } from '@rserpool/runtime';
 import { messageText } from '@rserpool/wire';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
@@ -78,7 +79,7 @@ export const decodeCommand = defineCommand({
       }
       if (!stop.aborted) print(decoder.finish());
     } catch (cause) {
-      const reason = cause instanceof Error ? cause.message : String(cause);
+      const reason = messageOf(cause);
       throw new CommandError(ExitCode.failure, `cannot read ${file}: ${reason}`, { cause });
     } finally {
       notes.finish();

@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { createRequire } from 'node:module';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
+import { messageOf } from '@rserpool/runtime';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { flag, text } from '../settings/setting.ts';
@@ -65,7 +66,7 @@ function writeProfile(target: string, force: boolean): string[] {
       }
     }
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     throw new CommandError(ExitCode.failure, `cannot write the profile: ${reason}`, { cause });
   }
   return kept;

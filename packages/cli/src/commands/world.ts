@@ -1,6 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { text as readText } from 'node:stream/consumers';
 import { CaptureWriter } from '@rserpool/capture';
+import { messageOf } from '@rserpool/runtime';
 import {
   ConversationFileError,
   ConversationRunError,
@@ -82,7 +83,7 @@ async function readConversation(file: string): Promise<string> {
   try {
     return file === '-' ? await readText(process.stdin) : await readFile(file, 'utf8');
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     throw new CommandError(ExitCode.usage, `cannot read ${file}: ${reason}`, { cause });
   }
 }

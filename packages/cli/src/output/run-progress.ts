@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { Socket } from 'node:net';
 import type { RunProgress } from '@rserpool/jobs';
+import { messageOf } from '@rserpool/runtime';
 
 const intervalMs = 500;
 const logIntervalMs = 10_000;
@@ -85,7 +86,7 @@ export class RunTerminal {
           process[to].write(data, (error) => (error && to === 'stdout' ? reject(error) : resolve()));
         });
     } catch (cause) {
-      throw new Error(`cannot write to ${to}: ${cause instanceof Error ? cause.message : String(cause)}`, {
+      throw new Error(`cannot write to ${to}: ${messageOf(cause)}`, {
         cause,
       });
     }

@@ -1,4 +1,5 @@
 import { type HostAndPort, parseHostAndPort } from '@rserpool/pool/internal';
+import { messageOf } from '@rserpool/runtime';
 import { CommandError, ExitCode } from '../exit-code.ts';
 
 /** Where a dispatcher serves HTTP. */
@@ -9,7 +10,7 @@ export function parseHttpAddress(text: string, what: string): HostAndPort {
   try {
     return parseHostAndPort(text, defaultHttp);
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     throw new CommandError(ExitCode.usage, `${what}: ${reason}`, { cause });
   }
 }

@@ -1,6 +1,7 @@
 import { open } from 'node:fs/promises';
 import type { Log } from '@rserpool/pool';
 import { type HostAndPort, type HttpServer, hostAndPortText } from '@rserpool/pool/internal';
+import { messageOf } from '@rserpool/runtime';
 import { SaraDispatcher } from '@rserpool/sara';
 import { LogFile } from '@rserpool/runtime/log-file';
 import { idText } from '@rserpool/wire';
@@ -121,6 +122,6 @@ async function openRecords(path: string, log: Log): Promise<LogFile> {
     // Without a batch delay, since a killed dispatcher loses what has not been written.
     return await LogFile.open(path, { name: 'call records', log, batchMs: 0 }).finally(() => first.close());
   } catch (error) {
-    throw wrongOption('--call-records', error instanceof Error ? error.message : String(error), error);
+    throw wrongOption('--call-records', messageOf(error), error);
   }
 }

@@ -1,4 +1,5 @@
 import { readTextFile, RSerPoolError } from '@rserpool/pool';
+import { messageOf } from '@rserpool/runtime';
 import { CommandError, ExitCode } from '../exit-code.ts';
 
 export { keyFileForm, readKeyFile } from '@rserpool/pool';
@@ -30,6 +31,6 @@ export function checkOption<Result>(option: string, check: () => Result): Result
   try {
     return check();
   } catch (error) {
-    throw wrongOption(option, error instanceof Error ? error.message : String(error), error);
+    throw wrongOption(option, messageOf(error), error);
   }
 }

@@ -1,5 +1,6 @@
 import { PolicyRegistry, policyDefinitions } from '@rserpool/pool-engine';
 import type { Log, PolicyModule } from '@rserpool/pool';
+import { messageOf } from '@rserpool/runtime';
 import { loadPolicyModule } from '@rserpool/services/calcapp';
 import { checkOption, wrongOption } from './option-file.ts';
 import { type SettingValues, texts } from './setting.ts';
@@ -20,7 +21,7 @@ export async function policyModuleAt(path: string): Promise<PolicyModule> {
   try {
     return await loadPolicyModule(path);
   } catch (error) {
-    throw wrongOption('--policy-module', error instanceof Error ? error.message : String(error));
+    throw wrongOption('--policy-module', messageOf(error));
   }
 }
 

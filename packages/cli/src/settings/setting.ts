@@ -1,4 +1,5 @@
 import { looksSecret } from '@rserpool/pool/internal';
+import { messageOf } from '@rserpool/runtime';
 import * as z from 'zod';
 import { type BareTime, unitNames } from './bare-times.ts';
 
@@ -197,7 +198,7 @@ export function parsed<T>(
         } catch (error) {
           context.addIssue({
             code: 'custom',
-            message: error instanceof Error ? error.message : String(error),
+            message: messageOf(error),
           });
           return z.NEVER;
         }

@@ -1,6 +1,6 @@
 import { measureJson, textHeapBytes } from '@rserpool/rpc-engine';
 import { ApiError, exceededInputLimit } from '@rserpool/rpc/internal';
-import { messageOf } from '../gateway-error.ts';
+import { messageOf } from '@rserpool/runtime';
 
 const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 

@@ -4,11 +4,11 @@ import type { PolicyDefinition, PoolMember } from '@rserpool/pool-engine';
 import { ErrorCode, NodeHost, PoolUser, RSerPoolError, silent } from '@rserpool/pool';
 import type { Log, PoolUserEvent, PoolUserOptions } from '@rserpool/pool';
 import { guardedLog, milliseconds, policiesCheck } from '@rserpool/pool/internal';
-import { AsyncContext, onAbort } from '@rserpool/runtime';
+import { AsyncContext, messageOf, onAbort } from '@rserpool/runtime';
 import type { Labels } from '@rserpool/wire';
 import { type Balance, Balancer, defaultDrainMs, type Failure } from '../engines/balancer.ts';
 import { type Server, serversOf } from '../engines/server.ts';
-import { invalid, messageOf } from '../gateway-error.ts';
+import { invalid } from '../gateway-error.ts';
 import { dialServer, isSilence, reset, testConnection } from './sockets.ts';
 
 /** How to find a pool's servers and connect to them; all are optional. */

@@ -1,6 +1,7 @@
 import type { Log } from '@rserpool/pool';
+import { messageOf } from '@rserpool/runtime';
 import { LogFile } from '@rserpool/runtime/log-file';
-import { invalid, messageOf } from '../gateway-error.ts';
+import { invalid } from '../gateway-error.ts';
 
 /** The file of `--access-log`. */
 export const AccessLogFile = {

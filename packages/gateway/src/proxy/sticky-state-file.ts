@@ -4,8 +4,8 @@ import { isIP } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, isAbsolute, join } from 'node:path';
 import type { Log } from '@rserpool/pool';
+import { messageOf } from '@rserpool/runtime';
 import type { Server } from '../engines/server.ts';
-import { messageOf } from '../gateway-error.ts';
 
 /** Beyond this number, the cookie value that has been out of use longest is forgotten. */
 export const maxCookieValues = 10_000;

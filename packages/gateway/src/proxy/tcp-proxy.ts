@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
+import { messageOf } from '@rserpool/runtime';
 import { encodeProxyHeader, type ProxyVersion } from '../engines/proxy-protocol.ts';
 import { addressOf } from '../engines/server.ts';
-import { messageOf } from '../gateway-error.ts';
 import { type Listener, listenStream, refused } from '../listener.ts';
 import type { FollowedPool } from '../pools/followed-pool.ts';
 import { reset } from '../pools/sockets.ts';

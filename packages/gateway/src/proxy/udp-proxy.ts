@@ -1,8 +1,8 @@
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIPv6 } from 'node:net';
+import { messageOf } from '@rserpool/runtime';
 import { addressOf, type HostAndPort, type Server } from '../engines/server.ts';
-import { messageOf } from '../gateway-error.ts';
 import { refused } from '../listener.ts';
 import type { Listener, ListenOptions } from '../listener.ts';
 import type { FollowedPool } from '../pools/followed-pool.ts';

@@ -1,6 +1,6 @@
 import { cpus, freemem, totalmem } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from '../gateway-error.ts';
+import { messageOf } from '@rserpool/runtime';
 import { runCommand } from './shell-command.ts';
 
 /** Measures a load from 0 to 1. */

@@ -1,7 +1,8 @@
 import { parseServiceAddress } from '@rserpool/pool';
 import { type ServerAddress, portProblem } from '@rserpool/pool/internal';
+import { messageOf } from '@rserpool/runtime';
 import { addressOf } from '../engines/server.ts';
-import { invalid, messageOf } from '../gateway-error.ts';
+import { invalid } from '../gateway-error.ts';
 import { runCommand } from './shell-command.ts';
 
 /** How long a check may take unless the user says. */

@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Log, Policy, PoolElement } from '@rserpool/pool';
 import { type PolicyReporter, statusWithoutSessions } from '@rserpool/pool/internal';
+import { messageOf } from '@rserpool/runtime';
 import { Counter, Gauge, Registry } from 'prom-client';
-import { invalid, messageOf } from '../gateway-error.ts';
+import { invalid } from '../gateway-error.ts';
 import type { LoadSource } from './load.ts';
 
 /** A policy module, and the sources of what its `report` function reads. */

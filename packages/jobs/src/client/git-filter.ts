@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { messageOf } from '@rserpool/runtime';
 import { failureOf, runProcessSync } from '@rserpool/runtime/child-process';
-import { messageOf } from '../errors.ts';
 
 /**
  * Tells whether git keeps a file or folder. It asks the innermost repository around each, so submodules and the targets of links have their own

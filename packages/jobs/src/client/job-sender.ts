@@ -1,6 +1,7 @@
+import { messageOf } from '@rserpool/runtime';
 import { ConversationEnd, formatVersion, isBelow, machineSlotVariable } from '../conversation.ts';
 import type { JobRequest } from '../conversation.ts';
-import { hasCode, messageOf } from '../errors.ts';
+import { hasCode } from '../errors.ts';
 import type { Job, JobLimits } from '../engine/job-queue.ts';
 import { ownerProof } from '../owner-key.ts';
 import type { JobSigner } from '../permit.ts';

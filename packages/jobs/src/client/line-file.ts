@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, ftruncateSync, openSync, readSync, statSync, writeFileSync } from 'node:fs';
-import { messageOf } from '../errors.ts';
+import { messageOf } from '@rserpool/runtime';
 
 /** The lines of a file with their ends; the last one may have none. Nothing if it is missing, or a device. */
 export function* linesOf(path: string): Generator<Buffer> {

@@ -4,7 +4,7 @@ import { relative, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ErrorCode, RSerPoolError } from '@rserpool/pool';
 import type { PoolUser } from '@rserpool/pool';
-import { messageOf } from '../errors.ts';
+import { messageOf } from '@rserpool/runtime';
 import { JobQueue } from '../engine/job-queue.ts';
 import type { Job, QueueOptions, Scene } from '../engine/job-queue.ts';
 import { pipeBlocks } from '../engine/line-blocks.ts';

@@ -2,8 +2,9 @@ import { accessSync, constants, existsSync, mkdtempSync, readdirSync, rmSync } f
 import { copyFile, mkdir, open, rename, rm } from 'node:fs/promises';
 import { hostname, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { messageOf } from '@rserpool/runtime';
 import type { FileEntry, Layout } from '../conversation.ts';
-import { hasCode, messageOf } from '../errors.ts';
+import { hasCode } from '../errors.ts';
 import { isOriginal, restoreAttributes, restoreLayout, withoutLinked } from '../file-tree.ts';
 import type { ResultNames } from './result-names.ts';
 

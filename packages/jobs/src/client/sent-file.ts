@@ -3,8 +3,8 @@
 import { randomBytes } from 'node:crypto';
 import { closeSync, existsSync, openSync, readSync, rmSync, truncateSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { messageOf } from '@rserpool/runtime';
 import * as z from 'zod';
-import { messageOf } from '../errors.ts';
 import type { JobRecord } from '../engine/job-log.ts';
 import { isWhole, linesOf, RecordFile } from './line-file.ts';
 import { TextTable } from './text-table.ts';

@@ -2,10 +2,11 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
 import { constants } from 'node:os';
 import { resolve } from 'node:path';
+import { messageOf } from '@rserpool/runtime';
 import { failureOf, runProcess, runProcessSync } from '@rserpool/runtime/child-process';
 import type { ProcessResult } from '@rserpool/runtime/child-process';
 import { printable } from '@rserpool/wire';
-import { messageOf, wrongInput } from '../errors.ts';
+import { wrongInput } from '../errors.ts';
 import { shellQuoted } from '../engine/command-template.ts';
 
 /** Slurm asks an element to leave this long before the end of its time, so that its jobs can end. */

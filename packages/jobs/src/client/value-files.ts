@@ -1,7 +1,7 @@
 import { createReadStream, fstatSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Readable } from 'node:stream';
-import { messageOf } from '../errors.ts';
+import { messageOf } from '@rserpool/runtime';
 
 export type WrapPipe = (pipe: Readable) => AsyncIterable<Uint8Array>;
 

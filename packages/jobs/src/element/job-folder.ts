@@ -1,9 +1,9 @@
 import { accessSync, constants, existsSync, readdirSync, realpathSync } from 'node:fs';
 import { lstat, readdir } from 'node:fs/promises';
 import { join, relative } from 'node:path';
+import { messageOf } from '@rserpool/runtime';
 import { isBelow } from '../conversation.ts';
 import type { JobEnd, JobRequest } from '../conversation.ts';
-import { messageOf } from '../errors.ts';
 import { isIn, plainPath } from '../file-transfer.ts';
 import { isInAny, listTree } from '../file-tree.ts';
 import { returnedPaths } from '../return-patterns.ts';

@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { messageOf } from '@rserpool/runtime';
 import { move } from '../client/scratch-folder.ts';
 import { machineSlotVariable } from '../conversation.ts';
 import type { Conversation, InputFile, JobRequest } from '../conversation.ts';
-import { hasCode, messageOf } from '../errors.ts';
+import { hasCode } from '../errors.ts';
 import { receiveFile, sendFile } from '../file-transfer.ts';
 import { isOriginal, restoreLayout, withoutLinked } from '../file-tree.ts';
 import { NoSpace, removeFile, removeFolder } from './disk-space.ts';

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdir, stat } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Log, ServedSession } from '@rserpool/pool';
+import { messageOf } from '@rserpool/runtime';
 import type { ScriptingMessage } from '@rserpool/wire';
 import {
   Conversation,
@@ -14,7 +15,6 @@ import {
   userMessage,
 } from '../conversation.ts';
 import type { JobMessage, JobRequest, Received, UserMessage } from '../conversation.ts';
-import { messageOf } from '../errors.ts';
 import { settingDigests } from '../caller-settings.ts';
 import type { Claim, FairSlots } from '../engine/fair-slots.ts';
 import { greet } from '../rsplib/greeting.ts';

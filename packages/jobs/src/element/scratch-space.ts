@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { accessSync, constants, lstatSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { messageOf } from '../errors.ts';
+import { messageOf } from '@rserpool/runtime';
 import { ownerKeyBytes, ownerKeyName } from '../owner-key.ts';
 import { checkRoom, isFull } from './disk-space.ts';
 

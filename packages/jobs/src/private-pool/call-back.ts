@@ -5,7 +5,8 @@ import { networkInterfaces } from 'node:os';
 import { connect, createServer } from 'node:tls';
 import { preSharedKeyTls } from '@rserpool/pool';
 import type { HostAndPort } from '@rserpool/pool/internal';
-import { messageOf, wrongInput } from '../errors.ts';
+import { messageOf } from '@rserpool/runtime';
+import { wrongInput } from '../errors.ts';
 
 /*
  * A worker that Slurm starts has no stream to its run, so it opens one: TLS with a key that the run has drawn. The key travels in the batch

@@ -4,6 +4,7 @@ import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { plainCookies } from '@rserpool/pool-engine';
 import { NodeHost, ServedSession, silent } from '@rserpool/pool';
+import { messageOf } from '@rserpool/runtime';
 import { poolHandle } from '@rserpool/wire';
 import { JobSession } from '../element/job-session.ts';
 import { graceMs } from '../element/keeper.ts';
@@ -11,7 +12,6 @@ import { fromHome, holdsPrograms, usableTmpdir } from '../element/scratch-space.
 import { scriptingPool } from '../element/serve-scripting.ts';
 import { usableCpus } from '../element/usable-cpus.ts';
 import { newWorkshop, scratchCheck } from '../element/workshop.ts';
-import { messageOf } from '../errors.ts';
 import { callBack, takeInvitation } from './call-back.ts';
 import { Link } from './link.ts';
 

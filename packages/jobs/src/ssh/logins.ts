@@ -2,8 +2,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { messageOf } from '@rserpool/runtime';
 import { printable } from '@rserpool/wire';
-import { messageOf, wrongInput } from '../errors.ts';
+import { wrongInput } from '../errors.ts';
 import { encodingOf } from '../engine/text-lines.ts';
 
 /** A machine, as GNU parallel's `--sshlogin` names it: `[cpus/][ssh command ][user@]host[:port]`, or `[cpus/]:` for this one. */

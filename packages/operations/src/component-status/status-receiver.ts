@@ -1,6 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { ErrorCode, type Log, addressText } from '@rserpool/pool';
+import { messageOf } from '@rserpool/runtime';
 import { type ComponentStatusReport, decodeComponentStatus } from '@rserpool/wire';
 import { OperationError } from '../operation-error.ts';
 import type { UdpAddress } from './status-reporter.ts';
@@ -27,7 +28,7 @@ export async function receiveStatus(
     await listening;
   } catch (cause) {
     socket.close();
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     const address = addressText({ addresses: [at.host], port: at.port });
     throw new OperationError(ErrorCode.listenFailed, `cannot listen on ${address}: ${reason}`, { cause });
   }

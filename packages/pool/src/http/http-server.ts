@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import { nextTick } from '@rserpool/runtime';
+import { messageOf, nextTick } from '@rserpool/runtime';
 import { addressText } from '../network/address.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { isOwnHost } from './own-host.ts';
@@ -131,7 +131,7 @@ export async function listenHttp(
     // Without a host, Node takes `::`, or 0.0.0.0 where there is no IPv6. Workers of node:cluster would share the port, and answer in turns.
     await once(server.listen({ port, ...(host !== '::' && { host }), exclusive }), 'listening');
   } catch (cause) {
-    const text = `${option}: cannot listen on ${addressText({ addresses: [host], port })}: ${reasonOf(cause)}`;
+    const text = `${option}: cannot listen on ${addressText({ addresses: [host], port })}: ${messageOf(cause)}`;
     throw new RSerPoolError(ErrorCode.listenFailed, text, { cause });
   }
   server.on('error', () => undefined); // a connection that could not be accepted must not end the process
@@ -157,12 +157,8 @@ async function answer(
   try {
     return await route();
   } catch (thrown) {
-    return textAnswer(500, `${reasonOf(thrown)}\n`);
+    return textAnswer(500, `${messageOf(thrown)}\n`);
   }
-}
-
-function reasonOf(thrown: unknown): string {
-  return thrown instanceof Error ? thrown.message : String(thrown);
 }
 
 export function textAnswer(status: number, body: string): HttpAnswer {

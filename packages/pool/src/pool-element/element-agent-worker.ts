@@ -1,7 +1,7 @@
 // Entry point of the worker thread that runs the ASAP side of a pool element (see worker-agent.ts). Only our own code
 // starts it, so its input needs no checks.
 import { parentPort, workerData } from 'node:worker_threads';
-import { setInterval } from '@rserpool/runtime';
+import { messageOf, setInterval } from '@rserpool/runtime';
 import { startElementAgent } from './element-agent.ts';
 import type { ElementAgent } from './element-agent.ts';
 import { Network } from '../network/network.ts';
@@ -67,5 +67,5 @@ try {
   port.on('message', (command: WorkerCommand) => obey(agent, command));
   report({ type: 'started', state: agent.state });
 } catch (thrown) {
-  report({ type: 'start-failed', text: thrown instanceof Error ? thrown.message : String(thrown) });
+  report({ type: 'start-failed', text: messageOf(thrown) });
 }

@@ -1,5 +1,6 @@
 import { SealedCookies, plainCookies } from '@rserpool/pool-engine';
 import type { CookieSeal, PoolElementEngineOptions, SealedCookiesOptions } from '@rserpool/pool-engine';
+import { messageOf } from '@rserpool/runtime';
 import type { Labels, Policy } from '@rserpool/wire';
 import { parseServiceAddress } from '../network/address.ts';
 import {
@@ -318,7 +319,7 @@ export function cookieSeal(cookies: 'plain' | CookieKeys = 'plain'): CookieSeal 
   try {
     return new SealedCookies({ ...cookies, crypto: nodeCookieCrypto, wallClockMs: () => Date.now() });
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     throw new RSerPoolError(ErrorCode.invalidArgument, `cookies: ${reason}`, { cause });
   }
 }

@@ -1,5 +1,5 @@
 import { readFile, stat } from 'node:fs/promises';
-import { clearInterval, setInterval, sleep } from '@rserpool/runtime';
+import { clearInterval, messageOf, setInterval, sleep } from '@rserpool/runtime';
 import type { Log } from '../log.ts';
 import { decodeText, readTextFile } from './text-file.ts';
 import type { ReadFile } from './text-file.ts';
@@ -85,7 +85,7 @@ export class WatchedFiles<Value> {
       this.value = this.#load(this.#read, this.value);
     } catch (thrown) {
       this.isBroken = true;
-      const text = `${thrown instanceof Error ? thrown.message : String(thrown)}; the last good files stay in use`;
+      const text = `${messageOf(thrown)}; the last good files stay in use`;
       if (files.length > 0) this.#log('error', 'files not reloaded', { text });
       return;
     }

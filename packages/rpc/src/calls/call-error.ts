@@ -1,4 +1,3 @@
-import { inspect, types } from 'node:util';
 import { callFailures, withLosses } from '@rserpool/rpc-engine';
 import type { CallFailure } from '@rserpool/rpc-engine';
 import { warnOnce } from '@rserpool/pool/internal';
@@ -204,26 +203,4 @@ function withCallInStack(error: CallError): CallError {
 /** Not enumerable, since programs send their errors to browsers as JSON. */
 function hide(target: object, name: PropertyKey, value: string | number | boolean): void {
   Object.defineProperty(target, name, { value, writable: true, configurable: true });
-}
-
-/** Never throws, even for a getter or a proxy that does. */
-export function messageOf(thrown: unknown): string {
-  try {
-    const message = ownMessageOf(thrown);
-    // Node throws an AggregateError without a message if it cannot connect to any address of a host.
-    const errors: unknown = message === '' && types.isNativeError(thrown) && Reflect.get(thrown, 'errors');
-    return Array.isArray(errors) ? errors.slice(0, maxListedErrors).map(ownMessageOf).join('; ') : message;
-  } catch {
-    return 'an exception whose message cannot be read';
-  }
-}
-
-const maxListedErrors = 5;
-
-function ownMessageOf(thrown: unknown): string {
-  if (thrown instanceof Error || types.isNativeError(thrown)) return thrown.message;
-  if (typeof thrown === 'string') return thrown;
-  const message: unknown = Object.getOwnPropertyDescriptor(thrown ?? {}, 'message')?.value;
-  if (typeof message === 'string') return message;
-  return inspect(thrown, { depth: -1, customInspect: !ArrayBuffer.isView(thrown) }); // a Buffer's own inspection would print its bytes
 }

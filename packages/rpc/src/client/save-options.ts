@@ -3,7 +3,7 @@ import type { EncodedValue } from '@rserpool/rpc-engine';
 import { ErrorCode } from '@rserpool/pool';
 import { checkExactOptions, flag } from '@rserpool/pool/internal';
 import type { Checks } from '@rserpool/pool/internal';
-import { messageOf } from '../calls/call-error.ts';
+import { messageOf } from '@rserpool/runtime';
 
 /** Options of {@link Savable.save}. */
 export interface SaveOptions {

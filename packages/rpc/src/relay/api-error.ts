@@ -1,7 +1,8 @@
 import { withLosses } from '@rserpool/rpc-engine';
 import { redactCredentials } from '@rserpool/pool-engine';
 import type { Log } from '@rserpool/pool';
-import { CallError, isChosenFailure, messageOf, originOf, setServersLost } from '../calls/call-error.ts';
+import { messageOf } from '@rserpool/runtime';
+import { CallError, isChosenFailure, originOf, setServersLost } from '../calls/call-error.ts';
 
 /** An error response of a gateway or a `handler`. */
 export class ApiError extends Error {

@@ -1,6 +1,7 @@
 import { callFailures } from '@rserpool/rpc-engine';
 import type { Host } from '@rserpool/pool-engine';
-import { CallError, messageOf } from '../calls/call-error.ts';
+import { messageOf } from '@rserpool/runtime';
+import { CallError } from '../calls/call-error.ts';
 import { heapBudgets } from '../server/heap-budgets.ts';
 import type { HeapBudgets } from '../server/heap-budgets.ts';
 import { ApiError } from './api-error.ts';

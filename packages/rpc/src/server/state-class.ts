@@ -1,8 +1,8 @@
 // Finds what a class would lose when a session moves to another server.
 import { EventEmitter } from 'node:events';
 import { KeptState } from '@rserpool/rpc-engine';
+import { messageOf } from '@rserpool/runtime';
 import { privateFieldsOf } from './class-source.ts';
-import { messageOf } from '../calls/call-error.ts';
 import { ancestryOf, wrongHandler } from './served-methods.ts';
 
 export type SessionClass = new () => object;

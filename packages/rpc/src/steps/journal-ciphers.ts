@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto';
 import type { JournalCipher, JournalCiphers } from '@rserpool/rpc-engine';
 import { nodeCookieCrypto } from '@rserpool/pool';
-import { messageOf } from '../calls/call-error.ts';
+import { messageOf } from '@rserpool/runtime';
 
 /** A segment is this byte, a nonce, the entries in AES-256-GCM, and a tag that also covers the tag of the segment before. */
 const formatVersion = Uint8Array.of(1);

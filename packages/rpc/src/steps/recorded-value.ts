@@ -1,7 +1,8 @@
 // How the outcomes of steps are written to the journal, and read from it. The first run gets the recorded copy too, so that no replay can
 // differ from it.
 import { decodeText, textOfValue, withinLimit } from '@rserpool/rpc-engine';
-import { CallError, matchesSubclass, messageOf } from '../calls/call-error.ts';
+import { messageOf } from '@rserpool/runtime';
+import { CallError, matchesSubclass } from '../calls/call-error.ts';
 import type { EncodedOutcome } from './step-log.ts';
 import { restoreShape } from './stored-error-classes.ts';
 import type { ReplayChecks, StoredErrorShape } from './stored-error-classes.ts';

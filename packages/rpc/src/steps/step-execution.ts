@@ -1,7 +1,7 @@
 import type { ServedCall } from '@rserpool/rpc-engine';
 import type { Timer } from '@rserpool/pool-engine';
 import { deferred } from '@rserpool/pool/internal';
-import { messageOf } from '../calls/call-error.ts';
+import { messageOf } from '@rserpool/runtime';
 import { isPerhapsDone, isTerminalError } from '../server/inner-errors.ts';
 import type { RunningStep } from './running-step.ts';
 import type { CheckedStepOptions } from './step-arguments.ts';

@@ -1,7 +1,7 @@
 import { textOfValue } from '@rserpool/rpc-engine';
 import { redactCredentials } from '@rserpool/pool-engine';
 import { deferred, formatThrown } from '@rserpool/pool/internal';
-import { messageOf } from '../calls/call-error.ts';
+import { messageOf } from '@rserpool/runtime';
 import { isTerminalError } from '../server/inner-errors.ts';
 import type { MovePolicy } from './move-policy.ts';
 import { ReconciliationRequired, checkKeyAge } from './reconciliation.ts';

@@ -1,8 +1,7 @@
 import { graceMs } from '@rserpool/rpc-engine';
 import type { Timer } from '@rserpool/pool-engine';
 import { never } from '@rserpool/pool/internal';
-import { nextTick } from '@rserpool/runtime';
-import { messageOf } from '../calls/call-error.ts';
+import { messageOf, nextTick } from '@rserpool/runtime';
 import { isTerminalError } from '../server/inner-errors.ts';
 import { haltError } from './halt-error.ts';
 import type { MovePolicy } from './move-policy.ts';

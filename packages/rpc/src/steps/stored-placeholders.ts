@@ -1,7 +1,8 @@
 // Reads stored journals with the entry `unserialisable`: a step has succeeded, but its result was dropped. Nothing writes that any more.
 import { textOfValue } from '@rserpool/rpc-engine';
 import { TransportError } from '@rserpool/pool-engine';
-import { CallError, messageOf } from '../calls/call-error.ts';
+import { messageOf } from '@rserpool/runtime';
+import { CallError } from '../calls/call-error.ts';
 import { asDiscardError } from './discarded-rejections.ts';
 
 interface DroppedResult {

@@ -1,5 +1,5 @@
+import { messageOf } from '@rserpool/runtime';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { messageOf } from '../../src/calls/call-error.ts';
 import { CallError, silent } from '../../src/index.ts';
 import type { Call, Step } from '../../src/index.ts';
 import { shownOf } from '../../src/relay/api-error.ts';

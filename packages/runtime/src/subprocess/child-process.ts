@@ -7,6 +7,7 @@ import type {
   SpawnOptions,
   SpawnOptionsWithoutStdio,
 } from 'node:child_process';
+import { messageOf } from '../message-of.ts';
 import { clearTimeout, setTimeout } from '../real-time.ts';
 
 export interface RunOptions {
@@ -107,7 +108,7 @@ export async function outputOf(
 ): Promise<string> {
   const commandLine = [program, ...args].join(' ');
   const result = await runProcess(program, args, options).catch((cause: unknown) => {
-    throw new Error(`${commandLine}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
+    throw new Error(`${commandLine}: ${messageOf(cause)}`, { cause });
   });
   if (result.exitCode === 0) return result.stdout;
   throw new Error(`${commandLine}: ${failureOf(result)}`);

@@ -1,5 +1,6 @@
 import type { ChildProcess, Serializable, SpawnOptions } from 'node:child_process';
 import { createInterface } from 'node:readline';
+import { messageOf } from '../message-of.ts';
 import { beginProcess } from './child-process.ts';
 import { ProcessOutput } from './process-output.ts';
 
@@ -140,7 +141,7 @@ export class Subprocess<Message = unknown> {
         });
       });
     } catch (thrown) {
-      this.stderr.add(thrown instanceof Error ? thrown.message : String(thrown));
+      this.stderr.add(messageOf(thrown));
     }
     running.delete(this);
     const exit = { code: this.#child?.exitCode ?? null, signal: this.signal };

@@ -1,9 +1,10 @@
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import type { Host } from '@rserpool/pool-engine';
+import { messageOf } from '@rserpool/runtime';
 import { RawTcpSender } from '@rserpool/transport';
 import { lacksAddress } from '../forwarding/relay/open-socket.ts';
-import { ProblemLog, messageOf } from '../problem-log.ts';
+import { ProblemLog } from '../problem-log.ts';
 import { addressText } from '../sessions/address.ts';
 import type { Address } from '../sessions/address.ts';
 import type { ConnectionEnds } from '../sessions/rtsp/client-connections.ts';

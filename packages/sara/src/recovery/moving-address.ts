@@ -1,10 +1,11 @@
 import type { Log } from '@rserpool/pool';
+import { messageOf } from '@rserpool/runtime';
 import { AddressAnnouncer } from '@rserpool/transport';
 import { outputOf } from '@rserpool/runtime/child-process';
 import * as z from 'zod';
 import { mainNameOf } from '../forwarding/linux/interface-names.ts';
 import type { NftTable } from '../forwarding/linux/nft-table.ts';
-import { ProblemLog, messageOf } from '../problem-log.ts';
+import { ProblemLog } from '../problem-log.ts';
 import { AddressOwner } from './address-owner.ts';
 
 /** The kernel removes the address after this time, unless we say in time that it stays. So a process that hangs loses it. */

@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Log } from '@rserpool/pool';
+import { messageOf } from '@rserpool/runtime';
 import type { DataPlane, DataPlaneOptions } from '../forwarding/data-plane.ts';
 import { lacksAddress } from '../forwarding/relay/open-socket.ts';
-import { ProblemLog, messageOf } from '../problem-log.ts';
+import { ProblemLog } from '../problem-log.ts';
 import { MovingAddress } from './moving-address.ts';
 import type { Partnership } from './partnership.ts';
 

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { messageOf } from '@rserpool/runtime';
 import { isMissingPackage } from '../drawing.ts';
 import {
   type Changes,
@@ -50,7 +51,7 @@ export async function earlierFigure(
   try {
     return { result: readTable(changeExperiment(experiment, changesOf(table)), table), table };
   } catch (cause) {
-    throw new Error(`${path}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
+    throw new Error(`${path}: ${messageOf(cause)}`, { cause });
   }
 }
 

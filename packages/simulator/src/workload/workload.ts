@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
+import { messageOf } from '@rserpool/runtime';
 import type { Workload } from '../scenario.ts';
 import { formatOf, isLog, readAccessLog, sampleOf } from './access-log.ts';
 import { wishesOf } from './csv-columns.ts';
@@ -107,6 +108,6 @@ function naming<T>(path: string, act: () => T): T {
   try {
     return act();
   } catch (cause) {
-    throw new RangeError(`${path}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
+    throw new RangeError(`${path}: ${messageOf(cause)}`, { cause });
   }
 }

@@ -1,6 +1,7 @@
 import { arch, endianness, platform, constants } from 'node:os';
 import { getSystemErrorName } from 'node:util';
 import { TransportError } from '@rserpool/pool-engine';
+import { messageOf } from '@rserpool/runtime';
 import { importKoffi } from './koffi.ts';
 import type { CFunction, Koffi, PollEvents } from './koffi.ts';
 import { Readiness } from './readiness.ts';
@@ -40,7 +41,7 @@ export class CLibrary {
     try {
       return new CLibrary(await importKoffi());
     } catch (cause) {
-      const text = cause instanceof Error ? cause.message : String(cause);
+      const text = messageOf(cause);
       throw new TransportError(
         'unavailable',
         `koffi, an optional package, is needed for system calls and could not be loaded (npm install koffi@3): ${text}`,

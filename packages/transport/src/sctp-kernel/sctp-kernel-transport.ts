@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import { TransportError } from '@rserpool/pool-engine';
 import type { Association, AssociationHandler, Endpoint, TransportPort } from '@rserpool/pool-engine';
-import { setImmediate } from '@rserpool/runtime';
+import { messageOf, setImmediate } from '@rserpool/runtime';
 import type { ProtocolParameters } from '@rserpool/sctp';
 import type { IpAddress, MessageTransport } from '@rserpool/wire';
 import { transportLimits, transportTiming } from '../limits.ts';
@@ -68,7 +68,7 @@ export class SctpKernelTransport implements TransportPort {
     try {
       KernelSocket.open(library, machine.calls, AddressFamily.ipv4).close();
     } catch (cause) {
-      const text = cause instanceof Error ? cause.message : String(cause);
+      const text = messageOf(cause);
       throw new TransportError(
         'unavailable',
         `the kernel has no SCTP (${text}): load its module (modprobe sctp), or use SCTP over UDP`,
@@ -125,7 +125,7 @@ export class SctpKernelTransport implements TransportPort {
 
   #unreachable(remote: MessageTransport, handler: AssociationHandler, error: unknown): Association {
     const { addresses, port } = remote;
-    const text = error instanceof Error ? error.message : String(error);
+    const text = messageOf(error);
     this.#log('info', 'association down', { reason: 'unreachable', text, address: addresses[0], port });
     return new UnreachableAssociation(setImmediate, remote, handler, this.#limits.maxMessageBytes);
   }

@@ -2,7 +2,8 @@ import { isIPv4 } from 'node:net';
 import { platform } from 'node:os';
 import { silent } from '@rserpool/pool';
 import type { Log } from '@rserpool/pool';
-import { ProblemLog, messageOf } from '../../problem-log.ts';
+import { messageOf } from '@rserpool/runtime';
+import { ProblemLog } from '../../problem-log.ts';
 import { Helper } from '../linux/helper-process.ts';
 import { lacksAddress } from '../relay/open-socket.ts';
 
