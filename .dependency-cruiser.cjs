@@ -1,30 +1,66 @@
-// The direction of imports: a row of the table in ARCHITECTURE.md imports only rows above it.
-const rows = [
-  'wire',
-  'pool-engine',
-  'sctp',
-  'transport',
-  'virtual-network',
-  'capture',
-  'pool',
-  'services',
-  'sara',
-  'jobs',
-  'rpc-engine',
-  'testkit',
-  'rserpool',
-  'opentelemetry',
-  'gateway',
-  'live-page',
-  'simulator',
-  'operations',
-  'demo',
-  'cli',
-];
+// The layers of ARCHITECTURE.md: a package may import those that it names here, and whatever they may import.
+const layers = {
+  runtime: [],
+  wire: [],
+  'pool-engine': ['wire'],
+  sctp: ['runtime'],
+  transport: ['sctp', 'pool-engine'],
+  'virtual-network': ['transport'],
+  capture: ['wire'],
+  pool: ['transport'],
+  services: ['pool'],
+  sara: ['pool'],
+  jobs: ['pool'],
+  'rpc-engine': ['pool-engine'],
+  rpc: ['rpc-engine', 'pool'],
+  testkit: ['virtual-network', 'pool', 'rpc-engine'],
+  gateway: ['rpc'],
+  'live-page': ['virtual-network', 'services', 'capture'],
+  simulator: ['virtual-network', 'services'],
+  operations: ['pool'],
+  demo: ['operations', 'sara', 'services'],
+  rserpool: ['gateway', 'operations', 'simulator'],
+  opentelemetry: ['rserpool'],
+  cli: ['capture', 'demo', 'gateway', 'jobs', 'simulator'],
+};
 
-/** The only files that the packages without RPC may import from the packages that have it. */
-const bridges =
-  '^packages/(gateway/src/engines/balancer|live-page/src/(scene/cast|events|pictures|plain-words|view))\\.ts$';
+/** Single files that a package may import from outside its layers. Those who import that package may do so too. */
+const bridges = {
+  'live-page': '^packages/testkit/src/mixed-world/run-mixed-world\\.ts$',
+  simulator: '^packages/gateway/src/engines/balancer\\.ts$',
+  operations: '^packages/live-page/src/(scene/cast|events|pictures|plain-words|view)\\.ts$',
+};
+
+/** The package itself, and all below it. */
+function packagesBelow(name) {
+  return [...new Set([name, ...layers[name].flatMap(packagesBelow)])];
+}
+
+function layerRule(name) {
+  const allowed = packagesBelow(name);
+  return {
+    name: `${name}-imports-only-lower-layers`,
+    severity: 'error',
+    from: { path: `^packages/${name}/src/` },
+    to: {
+      path: '^packages/',
+      pathNot: [
+        `^packages/(${allowed.join('|')})/`,
+        '^packages/[^/]+/node_modules/',
+        ...allowed.flatMap((each) => bridges[each] ?? []),
+      ],
+    },
+  };
+}
+
+const engineFolders = [
+  '^packages/(wire|pool-engine|rpc-engine|capture|virtual-network)/src/',
+  '^packages/jobs/src/engine/',
+  '^packages/gateway/src/engines/',
+  '^packages/sara/src/(sessions|admission|selection)/',
+  '^packages/sara/src/(recovery/partner|recovery/address-claim|availability/server-health)',
+  '^packages/sctp/src/(port|packet|chunks|parameters|causes|association|endpoint|extensions)/',
+];
 
 /** @type {import('dependency-cruiser').IConfiguration} */
 module.exports = {
@@ -36,59 +72,35 @@ module.exports = {
       from: {},
       to: { circular: true, viaOnly: { dependencyTypesNot: ['type-only'] } },
     },
-    ...rows.slice(0, -1).map((row, index) => ({
-      name: `${row}-imports-only-rows-above`,
-      severity: 'error',
-      from: { path: `^packages/${row}/src/` },
-      to: { path: `^packages/(${rows.slice(index + 1).join('|')})/` },
-    })),
-    {
-      name: 'rserpool-without-rpc',
-      severity: 'error',
-      comment: 'these build on the package pool alone, and must not get RPC through another package either',
-      from: { path: '^packages/(pool|services|sara|jobs|simulator|operations|demo)/src/' },
-      to: {
-        path: '^packages/(rpc-engine|testkit|rserpool|opentelemetry|gateway|live-page|cli)/',
-        pathNot: bridges,
-      },
-    },
+    ...Object.keys(layers).map(layerRule),
     {
       name: 'bridges-without-rpc',
       severity: 'error',
       comment: '`reachable` searches once for each pair of files, so it starts from only these few',
-      from: { path: bridges },
-      to: { path: '^packages/(rpc-engine|rserpool)/', reachable: true },
-    },
-    {
-      name: 'sctp-stands-alone',
-      severity: 'error',
-      comment: 'SCTP is of use without RSerPool',
-      from: { path: '^packages/sctp/src/' },
-      to: { path: '^packages/(?!sctp/)' },
+      from: { path: Object.values(bridges) },
+      to: { path: '^packages/(rpc-engine|rpc)/', reachable: true },
     },
     {
       name: 'dependency-free',
       severity: 'error',
       comment: 'the engines, the transports and the library depend on nothing from npm',
       from: {
-        path: '^packages/(wire|pool-engine|sctp|virtual-network|transport|capture|pool|rpc-engine|rserpool)/src/',
+        path: '^packages/(runtime|wire|pool-engine|sctp|virtual-network|transport|capture|pool|rpc-engine|rpc|rserpool)/src/',
       },
       to: { path: 'node_modules/' },
     },
     {
       name: 'engines-without-io',
       severity: 'error',
-      from: {
-        path: [
-          '^packages/(wire|pool-engine|rpc-engine|capture|virtual-network)/src/',
-          '^packages/jobs/src/engine/',
-          '^packages/gateway/src/engines/',
-          '^packages/sara/src/(sessions|protocols|admission|selection)/',
-          '^packages/sara/src/(recovery/partner|recovery/address-claim|availability/server-health)',
-          '^packages/sctp/src/(port|packet|chunks|parameters|causes|association|endpoint|extensions)/',
-        ],
-      },
+      from: { path: engineFolders },
       to: { dependencyTypes: ['core'] },
+    },
+    {
+      name: 'engines-without-runtime',
+      severity: 'error',
+      comment: 'it would give them the real clock, and modules of Node',
+      from: { path: engineFolders },
+      to: { path: '^packages/runtime/' },
     },
     {
       name: 'sctp-association-below-endpoint',

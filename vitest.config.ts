@@ -49,7 +49,7 @@ const socketTests: Selection = {
     'packages/rpc/test/server/{load,metrics,probes}.*',
     'packages/{pool,rpc}/test/system/**',
     'packages/rpc/test/api/*types.*', // they use none
-    'packages/{pool,rpc}/test/**/*-versions.*', // they start processes of 0.8.0
+    'packages/pool/test/**/*-versions.*', // they start processes of 0.8.0
   ],
 };
 

@@ -1,62 +1,71 @@
 // Plants a violation of each rule of .dependency-cruiser.cjs, since a rule that matches nothing passes silently.
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import type { ICruiseResult } from 'dependency-cruiser';
 import { expect, test } from 'vitest';
 import { lintPlanted } from './planted-tree.ts';
 
 type Plant = readonly [rule: string, file: string, imported: string];
 
-const architecture = readFileSync(new URL('../../../ARCHITECTURE.md', import.meta.url), 'utf8');
-const rows: readonly string[] = architecture.match(/(?<=^\| `)[\w-]+(?=` )/gm) ?? [];
+const repository = new URL('../../../', import.meta.url);
+const [, table = ''] = readFileSync(new URL('ARCHITECTURE.md', repository), 'utf8').split('## Packages');
+/** The table of packages. Its last column names packages, and then single files, which are links. */
+const mayImport = new Map(
+  Array.from(table.matchAll(/^\| `([\w-]+)` .*\|(.*)\|$/gm), ([, name = '', cell = '']) => [
+    name,
+    cell.replace(/\[.*?\]/g, '').match(/(?<=`)[\w-]+(?=`)/g) ?? [],
+  ]),
+);
+const packages = [...mayImport.keys()];
+const packagesBelow = (name: string): string[] => [
+  name,
+  ...(mayImport.get(name) ?? []).flatMap(packagesBelow),
+];
+
+const pairs = packages.flatMap((from) =>
+  packages.map((to) => ({
+    isAllowed: packagesBelow(from).includes(to),
+    plant: [
+      `${from}-imports-only-lower-layers`,
+      `${from}/src/uses-${to}.ts`,
+      `../../${to}/src/index.ts`,
+    ] as const,
+  })),
+);
+
 const engineFolders = [
-  'wire/src',
-  'pool-engine/src',
-  'rpc-engine/src',
-  'capture/src',
-  'virtual-network/src',
+  ...['wire', 'pool-engine', 'rpc-engine', 'capture', 'virtual-network'].map((name) => `${name}/src`),
   'jobs/src/engine',
   'gateway/src/engines',
-  'sara/src/sessions',
-  'sctp/src/association',
+  ...['sessions', 'admission', 'selection'].map((name) => `sara/src/${name}`),
+  ...['port', 'packet', 'chunks', 'parameters', 'causes', 'association', 'endpoint', 'extensions'].map(
+    (name) => `sctp/src/${name}`,
+  ),
+];
+const engineFiles = ['recovery/partnership', 'recovery/address-claim', 'availability/server-health'].map(
+  (name) => `sara/src/${name}.ts`,
+);
+const withoutDependencies = [
+  ...['runtime', 'wire', 'pool-engine', 'sctp', 'virtual-network', 'transport', 'capture', 'pool'],
+  ...['rpc-engine', 'rpc', 'rserpool'],
 ];
 
 const plants: readonly Plant[] = [
   ['no-circular', 'pool-engine/src/hen.ts', './egg.ts'],
-  ['no-circular', 'pool-engine/src/distribution/hen.ts', './egg.ts'], // its path contains "dist"
-  ...rows
-    .slice(0, -1)
-    .map((row, index): Plant => [
-      `${row}-imports-only-rows-above`,
-      `${row}/src/below.ts`,
-      `../../${rows[index + 1] ?? ''}/src/index.ts`,
-    ]),
-  ['wire-imports-only-rows-above', 'wire/src/built.ts', '../../pool-engine/dist/index.js'],
-  ...['pool', 'services', 'sara', 'jobs', 'simulator', 'operations', 'demo'].flatMap((name) =>
-    ['rpc-engine', 'rserpool'].map((rpc): Plant => [
-      'rserpool-without-rpc',
-      `${name}/src/uses-${rpc}.ts`,
-      `../../${rpc}/src/index.ts`,
-    ]),
-  ),
-  ['rserpool-without-rpc', 'simulator/src/through-gateway.ts', '../../gateway/src/with-rpc.ts'],
+  ['no-circular', 'pool-engine/src/handlespace/distribution-hen.ts', './distribution-egg.ts'], // its path contains "dist"
+  ...pairs.filter(({ isAllowed }) => !isAllowed).map(({ plant }) => plant),
+  ['wire-imports-only-lower-layers', 'wire/src/built.ts', '../../pool-engine/dist/index.js'],
   ['bridges-without-rpc', 'gateway/src/engines/balancer.ts', '../with-rpc.ts'],
-  ['sctp-stands-alone', 'sctp/src/above.ts', '../../wire/src/index.ts'],
-  ...[
-    'wire',
-    'pool-engine',
-    'sctp',
-    'virtual-network',
-    'transport',
-    'capture',
-    'pool',
-    'rpc-engine',
-    'rserpool',
-  ].map((name): Plant => ['dependency-free', `${name}/src/declared.ts`, 'declared']),
+  ['bridges-without-rpc', 'live-page/src/view.ts', '../../gateway/src/with-rpc.ts'],
+  ['bridges-without-rpc', 'testkit/src/mixed-world/run-mixed-world.ts', '../../../rpc-engine/src/index.ts'],
+  ...withoutDependencies.map((name): Plant => ['dependency-free', `${name}/src/declared.ts`, 'declared']),
   ['dependency-free', 'pool-engine/src/hoisted.ts', 'hoisted'],
   ...engineFolders.map((folder): Plant => ['engines-without-io', `${folder}/io.ts`, 'node:fs']),
+  ...engineFiles.map((file): Plant => ['engines-without-io', file, 'node:fs']),
+  ['engines-without-runtime', 'sctp/src/association/clock.ts', '../../../runtime/src/index.ts'],
   ['sctp-association-below-endpoint', 'sctp/src/association/up.ts', '../endpoint/index.ts'],
   ['not-to-unresolvable', 'cli/src/missing.ts', './nowhere.ts'],
 ];
+const allowedPlants = pairs.filter(({ isAllowed }) => isAllowed).map(({ plant }) => plant);
 
 const files = {
   'package.json': '{ "dependencies": { "declared": "1" } }',
@@ -66,12 +75,14 @@ const files = {
   'test/index.ts': '', // tsconfig.json must include some file
   'packages/pool-engine/dist/index.js': '',
   'packages/pool-engine/src/egg.ts': "import './hen.ts';",
-  'packages/pool-engine/src/distribution/egg.ts': "import './hen.ts';",
+  'packages/pool-engine/src/handlespace/distribution-egg.ts': "import './distribution-hen.ts';",
   'packages/sctp/src/endpoint/index.ts': '',
-  'packages/gateway/src/with-rpc.ts': "import '../../rserpool/src/index.ts';",
+  'packages/gateway/src/with-rpc.ts': "import '../../rpc/src/index.ts';",
   'packages/cli/src/allowed.ts': "import 'declared'; import 'node:fs'; import '../../wire/src/index.ts';",
-  ...Object.fromEntries(rows.map((row) => [`packages/${row}/src/index.ts`, ''])),
-  ...Object.fromEntries(plants.map(([, file, imported]) => [`packages/${file}`, `import '${imported}';`])),
+  ...Object.fromEntries(packages.map((name) => [`packages/${name}/src/index.ts`, ''])),
+  ...Object.fromEntries(
+    [...plants, ...allowedPlants].map(([, file, imported]) => [`packages/${file}`, `import '${imported}';`]),
+  ),
 };
 const { modules, summary } = lintPlanted(files, 'depcruise', [
   '--output-type',
@@ -89,6 +100,15 @@ test.each(plants)('%s rejects that %s imports %s', (name, file) => {
   expect(rulesBrokenBy(file)).toContainEqual({ name, severity: 'error' });
 });
 
+test.each(allowedPlants)('%s allows that %s imports %s', (name, file) => {
+  expect(rulesBrokenBy(file)).not.toContainEqual({ name, severity: 'error' });
+});
+
+test('the violations are planted where the repository has code', () => {
+  const places = [...engineFiles, ...plants.map(([, file]) => file.replace(/[^/]+$/, ''))];
+  expect(places.filter((path) => !existsSync(new URL(`packages/${path}`, repository)))).toEqual([]);
+});
+
 test('the command may import from npm, Node and other packages', () => {
   expect(rulesBrokenBy('cli/src/allowed.ts')).toEqual([]);
 });
@@ -100,8 +120,8 @@ test('each rule has a planted violation', () => {
 });
 
 test('each package has a row in ARCHITECTURE.md', () => {
-  const entries = readdirSync(new URL('../../../packages', import.meta.url), { withFileTypes: true });
-  expect(new Set(rows)).toEqual(
+  const entries = readdirSync(new URL('packages', repository), { withFileTypes: true });
+  expect(new Set(packages)).toEqual(
     new Set(entries.filter((entry) => entry.isDirectory()).map(({ name }) => name)),
   );
 });
