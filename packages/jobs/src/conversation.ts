@@ -16,14 +16,22 @@ import * as z from 'zod';
  */
 
 /**
- * Each side names its version in its first message, and rejects a lower one; no version means 1. Unknown members are ignored.
+ * Each side names its version in its first message, and rejects one below {@link oldestFormatVersion}; no version means 1. Unknown members are ignored.
  * See docs/reference/formats/jobs.md.
  */
-export const formatVersion = 3;
+export const formatVersion = 4;
+/** That of 0.8.0. */
+export const oldestFormatVersion = 3;
+/** Before this version, `**` in a pattern is `*`. A job with it would lose its deeper files. */
+export const globstarFormatVersion = 4;
 
 /** Why a peer with a lower version is rejected. */
 export const outdatedText = (peer: string, version: number): string =>
-  `${peer} runs an rserpool older than 0.8.0 (job format ${version}, expected ${formatVersion}); upgrade it to 0.8.0 or later`;
+  `${peer} runs an rserpool older than 0.8.0 (job format ${version}, expected ${oldestFormatVersion}); upgrade it to 0.8.0 or later`;
+
+/** Why a job with `**` in a pattern is not exchanged with a peer below {@link globstarFormatVersion}. */
+export const noGlobstarText = (peer: string): string =>
+  `${peer} runs rserpool 0.8.0, where ** in --return misses files in deeper folders; upgrade it, or write * for each level of folders`;
 
 /** A job ends if its element and its user cannot reach each other for this time, so that neither waits for ever. */
 export const maxKeepMs = 600_000;

@@ -1,85 +1,72 @@
-// Patterns in `--return`: `*`, `?` and `[a-z]`, as in the shell. None of them matches a slash, or the dot that begins a name.
+// Finds the matches of the patterns in `--return`: a machine on its disk, and a client in the paths that the machine sends.
 import { existsSync, readdirSync } from 'node:fs';
+import type { Dirent } from 'node:fs';
 import { posix, resolve } from 'node:path';
-
-/** A name in `returns` that has wildcards. A file with that very name comes first. */
-export interface ReturnPattern {
-  readonly name: string;
-  /** The name with a backslash before each character that only looks like a wildcard. */
-  readonly glob: string;
-}
+import { namesOf, segmentsOf } from './engine/globs.ts';
+import type { ReturnPattern, Segment } from './engine/globs.ts';
 
 interface Returning {
   readonly patterns?: readonly ReturnPattern[] | undefined;
 }
 
-/** An escaped character, a wildcard, or any other character. */
-const tokens = /\\(.)|(\*+|\?|\[[!^]?[^/][^\]/]*\])|./gsu;
+/** Lists a folder. */
+type EntriesIn = (folder: string) => readonly Entry[];
+type Entry = Pick<Dirent, 'name' | 'isDirectory' | 'isSymbolicLink'>;
 
-/** For the values of a job, which are never patterns. */
-export const withoutWildcards = (text: string): string => text.replace(/[\\*?[\]]/g, '\\$&');
-
-export const hasWildcard = (glob: string): boolean =>
-  [...glob.matchAll(tokens)].some(([, , wildcard]) => wildcard !== undefined);
-
-/** What all matches begin with. */
-export function beforeWildcard(glob: string): string {
-  const first = [...glob.matchAll(tokens)].find(([, , wildcard]) => wildcard !== undefined);
-  return unescaped(glob.slice(0, first?.index));
-}
-
-/** The files and folders that there are for one of a job's `returns`. */
+/** The files and folders that there are for one of a job's `returns`. A folder comes before what it contains. */
 export function returnedPaths(directory: string, { patterns }: Returning, name: string): readonly string[] {
   if (existsSync(resolve(directory, name))) return [name];
   const glob = patterns?.find((pattern) => pattern.name === name)?.glob;
   if (glob === undefined) return [];
-  let paths = [glob.startsWith('/') ? '/' : '.'];
-  for (const segment of segmentsOf(glob)) {
-    const matcher = hasWildcard(segment) ? matcherOf(segment) : undefined;
-    paths = paths.flatMap((folder) =>
-      (matcher === undefined
-        ? [unescaped(segment)]
-        : namesIn(resolve(directory, folder)).filter((entry) => matcher.test(entry))
-      ).map((entry) => posix.join(folder, entry)),
-    );
-  }
-  return paths.filter((path) => existsSync(resolve(directory, path)));
+  const entriesIn: EntriesIn = (folder) => entriesOnDisk(resolve(directory, folder));
+  return expand(glob.startsWith('/') ? '/' : '.', segmentsOf(glob), entriesIn)
+    .filter((path) => existsSync(resolve(directory, path)))
+    .sort();
 }
 
 /** @returns for a relative path, the paths that match a pattern, and that it is or lies below */
 export function matchesAround({ patterns = [] }: Returning): (path: string) => readonly string[] {
-  const all = patterns.map(({ glob }) => segmentsOf(glob).map(matcherOf));
+  const all = patterns.map(({ glob }) => segmentsOf(glob));
   return (path) => {
-    const names = segmentsOf(path);
+    const names = namesOf(path);
+    const entriesIn: EntriesIn = (folder) => {
+      const name = names[namesOf(folder).length];
+      return name === undefined ? [] : [{ name, isDirectory: () => true, isSymbolicLink: () => false }];
+    };
     return all
-      .filter((matchers) => matchers.every((matcher, index) => matcher.test(names[index] ?? '/')))
-      .map(({ length }) => names.slice(0, length).join('/'));
+      .flatMap((segments) => expand('.', segments, entriesIn))
+      .filter((match) => namesOf(match).every((name, index) => name === names[index]));
   };
 }
 
-const unescaped = (glob: string): string => glob.replace(/\\(.)/gs, '$1');
+/** @returns paths that match if they exist */
+function expand(start: string, segments: readonly Segment[], entriesIn: EntriesIn): readonly string[] {
+  let paths = [start];
+  for (const segment of segments)
+    paths = [...new Set(paths.flatMap((path) => follow(path, segment, entriesIn)))];
+  return paths;
+}
 
-const segmentsOf = (path: string): readonly string[] =>
-  path.split('/').filter((name) => name !== '' && name !== '.');
-
-function matcherOf(segment: string): RegExp {
-  const literal = (character: string): string => `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`;
-  const source = segment.replace(tokens, (token, escaped?: string, wildcard?: string) => {
-    if (wildcard === undefined) return literal(escaped ?? token);
-    if (!wildcard.startsWith('[')) return wildcard === '?' ? '[^/]' : '[^/]*';
-    const [, not = '', members = ''] = /^\[([!^]?)(.+)\]$/su.exec(wildcard) ?? [];
-    const set = members.replace(/(.)(?:-(.))?/gsu, (_, first: string, last: string = first) =>
-      first <= last ? `${literal(first)}-${literal(last)}` : '',
-    );
-    return not === '' ? `[${set}]` : `[^/${set}]`;
-  });
-  return new RegExp(`^${segment.startsWith('.') ? '' : '(?!\\.)'}${source}$`, 'u');
+function follow(folder: string, segment: Segment, entriesIn: EntriesIn): readonly string[] {
+  const pathOf = ({ name }: { readonly name: string }): string => posix.join(folder, name);
+  if (segment.type === 'name') return [pathOf(segment)];
+  const entries = entriesIn(folder);
+  if (segment.type === 'wildcard') return entries.filter(({ name }) => segment.matches(name)).map(pathOf);
+  const visible = entries.filter(({ name }) => !name.startsWith('.'));
+  return [
+    folder,
+    // A link can be the last of the folders, as in bash. A search below it could go round in circles.
+    ...visible.filter((entry) => entry.isSymbolicLink()).map(pathOf),
+    ...visible
+      .filter((entry) => entry.isDirectory())
+      .flatMap((entry) => follow(pathOf(entry), segment, entriesIn)),
+  ];
 }
 
 /** What is no folder, or may not be read, has no matches. */
-function namesIn(folder: string): readonly string[] {
+function entriesOnDisk(folder: string): readonly Entry[] {
   try {
-    return readdirSync(folder).sort();
+    return readdirSync(folder, { withFileTypes: true });
   } catch {
     return [];
   }

@@ -1,5 +1,5 @@
 // Clients and machines of 0.8.0 work with this tree. Peers with a lower version of the job format are rejected, with the cause.
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CliProcess, endAll } from '@rserpool/testkit/cli-process';
 import { lacks, missingLinux } from '@rserpool/testkit/needs';
@@ -34,6 +34,38 @@ describe.skipIf(isSkipped)('beside 0.8.0', () => {
     expect(readFileSync(join(folder, 'b.out'), 'utf8')).toBe('x');
     const continued = await new CliProcess([...line, 'c'], { ...machine, within }).end();
     expect(continued).toMatchObject({ code: 0, stdout: 'c' });
+  });
+
+  const nested = [
+    '--return',
+    'out/**/*.txt',
+    'mkdir -p out/a/b; touch out/{}.txt out/a/{}.txt out/a/b/{}.txt',
+    ':::',
+    'x',
+  ];
+
+  test.each([
+    ['the client', { program: released }, {}],
+    ['it', {}, { program: released }],
+  ])('a job with ** is refused if %s runs 0.8.0', async (peer, client, machine) => {
+    const pool = newPool();
+    await new CliProcess(['serve', 'scripting', ...optionsFor(pool), '--json'], machine).event('ready');
+    const within = ['env', '--chdir', mkdtempSync(join(root, 'mixed-'))];
+    const running = new CliProcess(['run', ...optionsFor(pool), ...nested], { ...client, within });
+    expect(await running.line('refuses', 'stderr')).toContain(
+      `${peer} runs rserpool 0.8.0, where ** in --return misses`,
+    );
+  });
+
+  test('without 0.8.0, that job returns the files of all folders', async () => {
+    const [pool, folder] = [newPool(), mkdtempSync(join(root, 'nested-'))];
+    await element(pool);
+    const running = new CliProcess(['run', ...optionsFor(pool), ...nested], {
+      within: ['env', '--chdir', folder],
+    });
+    expect(await running.end()).toMatchObject({ code: 0 });
+    const returned = readdirSync(join(folder, 'out'), { recursive: true, encoding: 'utf8' });
+    expect(returned.sort()).toEqual(['a', 'a/b', 'a/b/x.txt', 'a/x.txt', 'x.txt']);
   });
 
   test('a client with the switch for 0.1 hears that it is gone', async () => {

@@ -101,7 +101,7 @@ const fileSettings = inGroup('Files and environment', {
   transferfile: texts('<file>', 'file or folder that a job needs, with placeholders: {}'),
   return: texts(
     '<file>',
-    'file or folder that a job leaves for you, with placeholders and wildcards: {.}.webp, {}_*.png. A pattern must match a file that the job has written; a file with that exact name comes first. ** acts as *, and does not descend into folders. Wildcards in values are plain characters',
+    'file or folder that a job leaves for you, with placeholders and wildcards: {.}.webp, {}_*.png. A pattern must match a file that the job has written; a file with that exact name comes first. **/ stands for any number of folders. Wildcards in values are plain characters',
   ),
   env: wholeTexts(
     '<folder>',

@@ -6,6 +6,7 @@ import {
   elementMessage,
   formatVersion,
   maxKeepMs,
+  oldestFormatVersion,
   outdatedText,
 } from '../conversation.ts';
 import type { ElementMessage } from '../conversation.ts';
@@ -45,6 +46,8 @@ export class ElementSession {
   host: string;
   /** Whether it runs RSPLIB, as its greeting says. */
   isRsplib = false;
+  /** Its version of the job format, as its greeting says. Meaningless for RSPLIB. */
+  version = 0;
   /** For the next job. */
   challenge = '';
   ownerKey: Uint8Array | undefined;
@@ -189,7 +192,9 @@ export class ElementSession {
     const host = ourHost(message.info);
     this.host = host ?? message.info;
     this.isRsplib = host === undefined;
-    if (!this.isRsplib && flags < formatVersion) return { refusal: outdatedText('it', Math.max(1, flags)) };
+    this.version = flags;
+    if (!this.isRsplib && flags < oldestFormatVersion)
+      return { refusal: outdatedText('it', Math.max(1, flags)) };
     if (message.type === 'ready') return 'ready';
     if (host === undefined) return 'busy';
     return message.reason === NotReadyReason.full ? 'claim' : 'more';
@@ -201,7 +206,7 @@ export class ElementSession {
     if (message.type === 'refused') return { refusal: message.reason };
     if (message.type !== 'ready') return 'gone';
     this.host = message.host;
-    if (message.version < formatVersion) return { refusal: outdatedText('it', message.version) };
+    if (message.version < oldestFormatVersion) return { refusal: outdatedText('it', message.version) };
     this.challenge = message.challenge;
     if (message.keyFile === undefined) return 'ready';
     // The element may have a temporary folder that only it sees, as with systemd's PrivateTmp.

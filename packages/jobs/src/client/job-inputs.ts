@@ -5,7 +5,7 @@ import type { Conversation, FileEntry, InputFile, JobRequest } from '../conversa
 import { hashFile, isIn, plainPath, sendFile } from '../file-transfer.ts';
 import { listTree } from '../file-tree.ts';
 import type { Job, JobLimits } from '../engine/job-queue.ts';
-import { hasWildcard } from '../return-patterns.ts';
+import { hasWildcard } from '../engine/globs.ts';
 import type { Environment } from './environment.ts';
 
 export interface InputOptions {

@@ -4,8 +4,8 @@ import { posix } from 'node:path';
 import { isBelow } from '../conversation.ts';
 import type { JobEnd, JobRequest, Layout } from '../conversation.ts';
 import { plainPath } from '../file-transfer.ts';
-import { beforeWildcard, withoutWildcards } from '../return-patterns.ts';
-import type { ReturnPattern } from '../return-patterns.ts';
+import { beforeWildcard, withoutWildcards } from '../engine/globs.ts';
+import type { ReturnPattern } from '../engine/globs.ts';
 
 type Move = (path: string) => string;
 

@@ -8,13 +8,17 @@ import {
   Conversation,
   ConversationEnd,
   formatVersion,
+  globstarFormatVersion,
   jobRequestSchema,
   maxKeepMs,
+  noGlobstarText,
+  oldestFormatVersion,
   outdatedText,
   parseText,
   userMessage,
 } from '../conversation.ts';
 import type { JobMessage, JobRequest, Received, UserMessage } from '../conversation.ts';
+import { hasGlobstar } from '../engine/globs.ts';
 import { settingDigests } from '../caller-settings.ts';
 import type { Claim, FairSlots } from '../engine/fair-slots.ts';
 import { greet } from '../rsplib/greeting.ts';
@@ -108,7 +112,7 @@ export class JobSession {
     await this.#sendReady();
     const received = await Promise.race([this.#peek(), sleep(claimWithinMs)]);
     const version = received?.kind === 'control' ? received.message.version : formatVersion;
-    return version < formatVersion ? this.#refuseVersion(version) : this.#reject();
+    return version < oldestFormatVersion ? this.#refuseVersion(version) : this.#reject();
   }
 
   async #answer(): Promise<boolean> {
@@ -120,7 +124,7 @@ export class JobSession {
     if (received.kind === 'rsplib') return this.#runPackage(received.message);
     if (received.kind !== 'control') throw new ConversationEnd(`expected a job, got ${received.kind}`);
     const { message } = received;
-    if (message.version < formatVersion) return this.#refuseVersion(message.version);
+    if (message.version < oldestFormatVersion) return this.#refuseVersion(message.version);
     return message.type === 'claim' ? this.#claimSlots(message) : this.#takeJob(message);
   }
 
@@ -150,6 +154,8 @@ export class JobSession {
     const request = parseText(jobRequestSchema, job.text);
     const admission = await access.admit(job, this.#challenge);
     if ('refusal' in admission) return this.#refuse(admission.refusal);
+    if (job.version < globstarFormatVersion && request.patterns?.some(hasGlobstar) === true)
+      return this.#refuse(noGlobstarText('the client'));
     if (!slots.holds(this.#claim)) return this.#reject();
     const obstacle = await this.#obstacleTo(request);
     if (obstacle !== undefined) return this.#refuse(obstacle);

@@ -1,4 +1,4 @@
-import type { ReturnPattern } from '../return-patterns.ts';
+import type { ReturnPattern } from './globs.ts';
 import type { JobValues } from './command-template.ts';
 
 /** What a user of the pool wants done. */

@@ -1,6 +1,6 @@
 import { checkedInput, checkedPath, isBesideAny } from '../job-paths.ts';
-import { hasWildcard, withoutWildcards } from '../return-patterns.ts';
-import type { ReturnPattern } from '../return-patterns.ts';
+import { hasWildcard, withoutWildcards } from './globs.ts';
+import type { ReturnPattern } from './globs.ts';
 import { fill, fillCommand, fullyQuoted, placeholdersIn } from './command-template.ts';
 import type { FillOptions, JobValues } from './command-template.ts';
 import type { Job } from './job-queue.ts';
