@@ -1,11 +1,13 @@
 import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
+import { withinNetworks } from '@rserpool/runtime/networks';
+import { privateNetworks } from '@rserpool/runtime/private-addresses';
 import { isOnThisMachine, reportWithheld } from './client-machine.ts';
 import { type DnsCarrier, dnsResponse } from './engines/dns-response.ts';
 import type { HostAndPort } from './engines/server.ts';
 import type { Zone } from './engines/zone.ts';
+import { invalid } from './gateway-error.ts';
 import { type Listener, type ListenOptions, listenStream } from './listener.ts';
-import { privateNetworks, withinNetworks } from './networks.ts';
 import { listenUdp, type UdpClient } from './udp-listener.ts';
 
 export interface DnsServerOptions extends ListenOptions<HostAndPort> {
@@ -25,7 +27,9 @@ const truncationLogIntervalMs = 60_000;
 /** Answers for a zone, over UDP and TCP at the same port. @throws RSerPoolError listen-failed, invalid-argument */
 export async function startDnsServer(zone: Zone, options: DnsServerOptions): Promise<Listener> {
   const { log, metrics, largeUdpTo = privateNetworks } = options;
-  const takesLargeUdp = withinNetworks(['127.0.0.0/8', '::1', ...largeUdpTo]);
+  const takesLargeUdp = withinNetworks(['127.0.0.0/8', '::1', ...largeUdpTo], (problem) =>
+    invalid(`network: ${problem}`),
+  );
   const outward = zone.forOtherMachines((pool) => reportWithheld(log, pool));
   const quietUntilMs = { udp: 0, tcp: 0 };
   let connectionCount = 0;

@@ -10,7 +10,6 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { type DnsCarrier, dnsResponse } from '../src/engines/dns-response.ts';
 import type { Server } from '../src/engines/server.ts';
 import { startDnsServer, Zone } from '../src/index.ts';
-import { privateNetworks, withinNetworks } from '../src/networks.ts';
 import { open, poolOf, portOf } from './pools.ts';
 import { balancerOf, server } from './servers.ts';
 
@@ -115,14 +114,6 @@ test('a response of any size has whole records, and says whether servers are mis
 test('owners are pointers, and SRV targets are written out', () => {
   const { bytes } = ask(zoneOf([server(1), server(2)]), 'web.pool', 'SRV');
   expect(bytes.toString('latin1').split('\x03web\x04pool\0')).toHaveLength(1 + 3);
-});
-
-test('large UDP answers go only to private networks, or to those that are named', () => {
-  const hosts = ['10.1.2.3', '::ffff:172.31.0.1', 'fd00::1', 'fe80::1%lo', '192.0.2.1', '2001:db8::1'];
-  expect(hosts.filter(withinNetworks(privateNetworks))).toEqual(hosts.slice(0, 4));
-  expect(hosts.filter(withinNetworks(['192.0.2.1', '2001:db8::/32']))).toEqual(hosts.slice(4));
-  for (const network of ['10.0.0.0/33', '10.0.0/8', '10.0.0.0/', 'example.org'])
-    expect(() => withinNetworks([network])).toThrow(`got '${network}'`);
 });
 
 test('a damaged query gets a well-formed response or none, and a response gets none', () => {

@@ -15,7 +15,6 @@ export type { DispatcherStatus, ServerStatus } from './status.ts';
 export { affinities } from './selection/affinity.ts';
 export { latchings } from './sessions/latching.ts';
 export { sourceAddressFor } from './forwarding/relay/open-socket.ts';
-export { sourceTest } from './forwarding/allowed-sources.ts';
 export { whyUnusable } from './forwarding/data-planes.ts';
 export { reportLoad, untilDrained } from './load/server-agent.ts';
 export type { Remaining } from './load/server-agent.ts';

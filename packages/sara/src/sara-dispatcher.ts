@@ -2,6 +2,7 @@ import { EventEmitter } from 'node:events';
 import { isIP } from 'node:net';
 import { NodeHost, silent } from '@rserpool/pool';
 import { eventLoopMeter } from '@rserpool/runtime';
+import { withinNetworks } from '@rserpool/runtime/networks';
 import { questions } from './availability/probe-lines.ts';
 import { probeIntervalMs } from './availability/server-health.ts';
 import type { Health, HealthOptions } from './availability/server-health.ts';
@@ -9,7 +10,6 @@ import { ServerPool, withoutLoad } from './availability/server-pool.ts';
 import type { ServerPoolOptions } from './availability/server-pool.ts';
 import type { ServerProbe } from './availability/server-probes.ts';
 import { Servers } from './availability/servers.ts';
-import { sourceTest } from './forwarding/allowed-sources.ts';
 import type { DataPlane, DataPlaneContext, DataPlaneOptions } from './forwarding/data-plane.ts';
 import { dataPlaneFor, whyUnusable } from './forwarding/data-planes.ts';
 import { SipDns, systemDns } from './forwarding/sip-dns.ts';
@@ -212,9 +212,9 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
       isActive: () => this.#isActive(),
       mayLackCalls: () => this.#partnership?.mayLackCalls ?? false,
       addressState: () => this.#addressState,
-      isAllowed: sourceTest(allow),
-      isExempt: sourceTest(sourceLimitExempt),
-      isTrunk: sourceTest(trunkNetworks),
+      isAllowed: allow === undefined ? () => true : withinNetworks(allow),
+      isExempt: withinNetworks(sourceLimitExempt),
+      isTrunk: withinNetworks(trunkNetworks),
       findServers: (onFound) => {
         this.#partnership?.onRequest();
         void this.#servers.forCall().then((servers) => onFound(this.#plane.usable(servers)));

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { sourceTest } from '../src/forwarding/allowed-sources.ts';
+import { withinNetworks } from '@rserpool/runtime/networks';
 import { SipDns } from '../src/forwarding/sip-dns.ts';
 import { addressText } from '../src/sessions/address.ts';
 import { parseUri, valuesOf } from '../src/sessions/sip/sip-fields.ts';
@@ -68,7 +68,7 @@ test('a client cannot have anything sent to a third party', () => {
 });
 
 test('only allowed sources begin something, but those whom a server calls may hang up', () => {
-  const scene = new Scene({}, { isAllowed: sourceTest(['10.0.1.0/24', '2001:db8::1']) });
+  const scene = new Scene({}, { isAllowed: withinNetworks(['10.0.1.0/24', '2001:db8::1']) });
   expect(scene.ask('INVITE', { callId: 'allowed' }).to).toEqual(one);
   expect(scene.ask('REGISTER', { from: trunk }).message.status).toBe(403);
   scene.call({ from: one, uri: 'sip:1@203.0.113.5' });

@@ -13,5 +13,7 @@ test('backup networks are prefixes or addresses', () => {
 });
 
 test.each(['eth0', '10.2.0.0/33', '10.2.0.0/', '10.2/16'])('%s is no backup network', (text) => {
-  expect(() => pathUseOf({ backupNetworks: [text] })).toThrow(`a prefix such as 10.2.0.0/16, got '${text}'`);
+  expect(() => pathUseOf({ backupNetworks: [text] })).toThrow(
+    `backupNetworks: expected an IP address or a network such as 192.0.2.0/24, got '${text}'`,
+  );
 });

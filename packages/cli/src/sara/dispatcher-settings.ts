@@ -1,7 +1,8 @@
 import { isIP } from 'node:net';
 import { type Log, preSharedKeyTls } from '@rserpool/pool';
 import { type HostAndPort, hostAndPortText, parseHostAndPort } from '@rserpool/pool/internal';
-import { admissionKinds, affinities, latchings, sourceTest, whyUnusable } from '@rserpool/sara';
+import { withinNetworks } from '@rserpool/runtime/networks';
+import { admissionKinds, affinities, latchings, whyUnusable } from '@rserpool/sara';
 import type { PartnerOptions, SaraDispatcherOptions } from '@rserpool/sara';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { checkOption, keyFileForm, readKeyFile, wrongOption } from '../settings/option-file.ts';
@@ -269,7 +270,7 @@ export function dispatcherOptions(values: SettingValues<typeof settings>, log: L
 
 function networksIn(option: string, lists: readonly string[]): readonly string[] | undefined {
   const networks = lists.flatMap((list) => list.split(','));
-  checkOption(option, () => sourceTest(networks));
+  checkOption(option, () => withinNetworks(networks));
   return networks.length === 0 ? undefined : networks;
 }
 

@@ -56,10 +56,3 @@ export function isPort(port: number): boolean {
 export function isNumeric(host: string): boolean {
   return /^[\d.]+$|:/.test(host);
 }
-
-/** Whether the Internet does not route to an address (RFC 6890). */
-export function isPrivate(host: string): boolean {
-  return /^(?:(?:10|127|169\.254|192\.168|192\.0\.0|172\.(?:1[6-9]|2\d|3[01])|100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7]))\.|f[cd]\w\w:|fe80:|::1$)/i.test(
-    host,
-  );
-}

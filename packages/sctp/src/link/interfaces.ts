@@ -1,5 +1,5 @@
-import { BlockList } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { withinNetworks } from '@rserpool/runtime/networks';
 import { isLinkLocal } from '../port/address-scope.ts';
 
 export interface InterfaceAddress {
@@ -19,17 +19,15 @@ export function readInterfaces(): readonly InterfaceAddress[] | undefined {
   }
 }
 
-const networks = new WeakMap<InterfaceAddress, BlockList>();
+const networks = new WeakMap<InterfaceAddress, (address: string) => boolean>();
 
 /** Whether an interface reaches the address without a router. */
 export function isOnNetwork(own: InterfaceAddress, address: string): boolean {
   if (own.cidr === null || own.address.includes(':') !== address.includes(':')) return false;
-  const family = address.includes(':') ? 'ipv6' : 'ipv4';
-  let network = networks.get(own);
-  if (network === undefined) {
-    network = new BlockList();
-    network.addSubnet(own.address, Number(own.cidr.split('/')[1]), family);
-    networks.set(own, network);
+  let contains = networks.get(own);
+  if (contains === undefined) {
+    contains = withinNetworks([own.cidr]);
+    networks.set(own, contains);
   }
-  return network.check(address, family);
+  return contains(address);
 }

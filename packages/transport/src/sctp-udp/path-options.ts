@@ -1,5 +1,5 @@
-import { BlockList, isIP } from 'node:net';
 import { TransportError } from '@rserpool/pool-engine';
+import { withinNetworks } from '@rserpool/runtime/networks';
 import { multipathModes } from '@rserpool/sctp';
 import type { MultipathMode } from '@rserpool/sctp';
 import type { OwnSctpTransportOptions } from './own-sctp-transport.ts';
@@ -24,23 +24,9 @@ export function pathUseOf({
       `multipath: expected true, false or one of ${multipathModes.join(', ')}, got '${mode}'`,
     );
   if (backupNetworks.length === 0) return { multipath: mode };
-  const networks = new BlockList();
-  for (const text of [backupNetworks].flat()) addNetwork(networks, text);
-  return { multipath: mode, isBackup: (address) => networks.check(address, familyOf(address)) };
-}
-
-function addNetwork(networks: BlockList, text: string): void {
-  const [, address = '', prefix] = /^([^/]+)(?:\/(\d+))?$/.exec(text) ?? [];
-  const addressBits = familyOf(address) === 'ipv6' ? 128 : 32;
-  const prefixBits = Number(prefix ?? addressBits);
-  if (isIP(address) === 0 || prefixBits > addressBits)
-    throw new TransportError(
-      'invalid-argument',
-      `backupNetworks: expected an IP address or a prefix such as 10.2.0.0/16, got '${text}'`,
-    );
-  networks.addSubnet(address, prefixBits, familyOf(address));
-}
-
-function familyOf(address: string): 'ipv4' | 'ipv6' {
-  return address.includes(':') ? 'ipv6' : 'ipv4';
+  const isBackup = withinNetworks(
+    [backupNetworks].flat(),
+    (problem) => new TransportError('invalid-argument', `backupNetworks: ${problem}`),
+  );
+  return { multipath: mode, isBackup };
 }

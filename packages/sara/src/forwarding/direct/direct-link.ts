@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { BlockList, isIPv4 } from 'node:net';
+import { isIPv4 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { NetworkInterfaceInfo } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -7,6 +7,7 @@ import type { Host } from '@rserpool/pool-engine';
 import { FrameSocket, virtualHeaderBytes } from '@rserpool/transport';
 import type { FilterInstruction } from '@rserpool/transport';
 import { outputOf } from '@rserpool/runtime/child-process';
+import { withinNetworks } from '@rserpool/runtime/networks';
 import { ProblemLog } from '../../problem-log.ts';
 import type { Address } from '../../sessions/address.ts';
 import { callKey } from '../../sessions/call.ts';
@@ -144,10 +145,9 @@ export class DirectLink {
     const { device } = this.#options;
     this.#readNetwork();
     const own = this.#ownAddresses.filter(({ family }) => family === 'IPv4');
-    const network = new BlockList();
-    for (const { address, cidr } of own) network.addSubnet(address, Number(cidr?.split('/')[1] ?? 32));
+    const isOnNetwork = withinNetworks(own.map(({ address, cidr }) => cidr ?? address));
     return servers.filter(({ host }) => {
-      const isNear = isIPv4(host) && network.check(host) && own.every(({ address }) => address !== host);
+      const isNear = isIPv4(host) && isOnNetwork(host) && own.every(({ address }) => address !== host);
       if (isNear) this.#far.delete(host);
       else if (this.#far.add(host))
         this.#options.host.log(

@@ -1,4 +1,5 @@
-import { isNumeric, isPrivate } from '../address.ts';
+import { isUnroutable } from '@rserpool/runtime/private-addresses';
+import { isNumeric } from '../address.ts';
 import { isOver } from '../call.ts';
 import type { Call, MediaEnd, Side, Stream } from '../call.ts';
 import type { DispatcherOptions } from '../protocol.ts';
@@ -100,11 +101,11 @@ export function withNegotiatedMedia(call: Call, options: DispatcherOptions): Cal
 /** The outer address of a client, if a host in its SDP is its own behind NAT, and not that of a media gateway. */
 function natHost(call: Call, dialog: Dialog | undefined, host: string): string | undefined {
   const { client, isFlow, request } = call;
-  if (host === client.host || !isPrivate(host)) return undefined;
+  if (host === client.host || !isUnroutable(host)) return undefined;
   const phone = earlierHops(call).at(-1);
   if (phone?.named === host && phone.seenAt !== host && isNumeric(phone.seenAt)) return phone.seenAt;
   const contact = dialog?.client.uri ?? uriOf(headerOf({ headers: request }, 'Contact'));
-  const isBehindNat = !isPrivate(client.host) || (isFlow === true && parseUri(contact)?.host === host);
+  const isBehindNat = !isUnroutable(client.host) || (isFlow === true && parseUri(contact)?.host === host);
   return isBehindNat ? client.host : undefined;
 }
 

@@ -1,4 +1,5 @@
-import { isFrom, isNumeric, isPrivate } from '../address.ts';
+import { isUnroutable } from '@rserpool/runtime/private-addresses';
+import { isFrom, isNumeric } from '../address.ts';
 import type { SipAddress } from '../address.ts';
 import { callerOf, otherSide } from '../call.ts';
 import type { Call, Side } from '../call.ts';
@@ -109,7 +110,7 @@ export function partyOf(
   const hop = uriAddress(next);
   const known = call[side];
   const isKnown = isFrom(hop, known) || (hop.host === known.host && next.port === undefined);
-  const isBehindNat = isPrivate(hop.host) && !isPrivate(known.host);
+  const isBehindNat = isUnroutable(hop.host) && !isUnroutable(known.host);
   // Our own route comes next in a spiral. Our address in a Contact is that of a server which poses as us.
   const posesAsUs = own.has(hop) && (route === undefined || side === 'client');
   return isKnown || isBehindNat || posesAsUs ? { uri, routes } : { uri, routes, hop };

@@ -1,4 +1,5 @@
-import { addressText, isPrivate, isSameAddress, isWebSocket, transportName, transports } from '../address.ts';
+import { isUnroutable } from '@rserpool/runtime/private-addresses';
+import { addressText, isSameAddress, isWebSocket, transportName, transports } from '../address.ts';
 import type { SipAddress, Transport } from '../address.ts';
 import { parseUri } from './sip-fields.ts';
 
@@ -77,7 +78,7 @@ export function withoutListener({
 export function wayTo(peer: SipAddress, uri: string): SipAddress {
   if (peer.connection !== undefined || peer.listeningPort === undefined) return peer;
   const { host = '' } = parseUri(uri) ?? {};
-  return isPrivate(host) && host !== peer.host ? withoutListener(peer) : peer;
+  return isUnroutable(host) && host !== peer.host ? withoutListener(peer) : peer;
 }
 
 /** The kind of connection whose name a text begins with. */

@@ -1,5 +1,6 @@
 // Which phone a leg belongs to. A leg says that in its topics.
-import { isPrivate, transportName } from '../address.ts';
+import { isUnroutable } from '@rserpool/runtime/private-addresses';
+import { transportName } from '../address.ts';
 import type { SipAddress } from '../address.ts';
 import { callerOf } from '../call.ts';
 import type { Call } from '../call.ts';
@@ -66,7 +67,7 @@ export function disownsDialog(status: number): boolean {
 
 /** Whether two devices may both fit this description, since private addresses repeat in other networks. */
 export function isAmbiguous({ hasInstance, contact }: Phone): boolean {
-  return !hasInstance && isPrivate(parseUri(contact)?.host ?? '');
+  return !hasInstance && isUnroutable(parseUri(contact)?.host ?? '');
 }
 
 /** The topic of a leg without an identity: who its client says that it is. */
