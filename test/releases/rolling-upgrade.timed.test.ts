@@ -117,7 +117,7 @@ onLinux('a rolling upgrade of the message API', () => {
     await registrars.rollTo(released);
     await elements.rollTo(released);
     const users = [released, today].map((version) =>
-      rserpool(version, 'ping', '--json', '--interval', '20', ...flags),
+      rserpool(version, 'ping', '--json', '--interval', '20ms', ...flags),
     );
     const allGetReplies = async (): Promise<void> => {
       for (const user of users) {

@@ -51,7 +51,7 @@ describe.skipIf(lacks(noOpenssl))('a system over TLS with certificates of one au
       '--count',
       '2',
       '--interval',
-      '20',
+      '20ms',
       '--json',
       ...options,
     ]);
@@ -90,14 +90,15 @@ describe.skipIf(lacks(noOpenssl))('a system over TLS with certificates of one au
     ],
     ['that expects another name', () => [...tls, '--tls-server-name', 'registrar.example']],
   ])('a user %s is refused', async (_what, options) => {
-    const { code, stdout, stderr } = await ping(...options(), '--deadline', '1500');
+    const { code, stdout, stderr } = await ping(...options(), '--deadline', '1500ms');
     expect(stdout).toBe('');
     expect(stderr).toContain('no registrar answers');
     expect(code).toBe(ExitCode.noRegistrar);
   });
 
   test('without TLS options, dump says that they are missing, and cannot connect over TCP', async () => {
-    const dumpAt = (enrp: string): ReturnType<typeof runCli> => runHere(['dump', enrp, '--timeout', '1500']);
+    const dumpAt = (enrp: string): ReturnType<typeof runCli> =>
+      runHere(['dump', enrp, '--timeout', '1500ms']);
     const withoutTls = await dumpAt(registrar.enrp);
     expect(withoutTls.stderr).toContain(`'${registrar.enrp}' cannot be used: TLS options (tls) are missing`);
     expect(withoutTls.code).toBe(ExitCode.usage);
@@ -133,7 +134,7 @@ describe('a system over TLS with pre-shared keys', () => {
 
   test('an unknown identity and a wrong key are refused', async () => {
     for (const line of [`carl:${'0a'.repeat(32)}`, `anna:${'0b'.repeat(32)}`]) {
-      const { code } = await terminal('--tls-psk-file', keyFile('wrong.txt', line), '--deadline', '1500');
+      const { code } = await terminal('--tls-psk-file', keyFile('wrong.txt', line), '--deadline', '1500ms');
       expect(code).toBe(ExitCode.noRegistrar);
     }
   });
@@ -160,7 +161,7 @@ describe('state cookies', () => {
       const element = new CliProcess([...serve, ...options]);
       elements.set((await element.event('ready'))['elementId'], element);
     }
-    const ping = new CliProcess(['ping', '--registrar', registrar.asap, '--interval', '20', '--json']);
+    const ping = new CliProcess(['ping', '--registrar', registrar.asap, '--interval', '20ms', '--json']);
     const { elementId } = await ping.event('answer');
     elements.get(elementId)?.kill('SIGKILL');
     const { toElementId } = await ping.event('failover');

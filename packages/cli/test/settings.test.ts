@@ -27,7 +27,7 @@ const table = {
   mode: choice('<mode>', 'mode', ['slow', 'fast']),
   maxSessions: integer('<n>', 'sessions', { min: 1 }),
   json: flag('print JSON'),
-  wait: duration('<ms>', 'how long', { minMs: 1 }),
+  wait: duration('<time>', 'how long', { minMs: 1 }),
   life: duration('<seconds>', 'how long', { minMs: 1 }),
   timer: numbers('<name=ms>', 'timers', ['heartbeatMs', 'lifeMs']),
 };
@@ -94,9 +94,9 @@ describe('settings', () => {
     });
   });
 
-  test('times have units; without one, they are in the unit that --help names', async () => {
+  test('times have units; a bare number is seconds for <seconds>, and milliseconds for <time> in a file', async () => {
     const times = { ...defaults, wait: 500, life: 90_000 };
-    expect(await read(['--wait', '500', '--life', '90'])).toEqual(times);
+    expect(await read(['--wait', '500ms', '--life', '90'])).toEqual(times);
     expect(await read(['--wait', '0.5s', '--life', '1.5m'])).toEqual(times);
     expect(await read([], 'wait: 500\nlife: 90s')).toEqual(times);
   });

@@ -75,7 +75,7 @@ describe('a registrar, two elements and their users', () => {
       '--count',
       '5',
       '--interval',
-      '20',
+      '20ms',
       '--json',
     ]);
     expect(code).toBe(ExitCode.ok);
@@ -119,7 +119,7 @@ describe('a registrar, two elements and their users', () => {
   });
 
   test('dump: pools, elements, policies with their load, and home registrars', async () => {
-    const ping = new CliProcess(['ping', '--registrar', registrar.asap, '--interval', '20', '--json']);
+    const ping = new CliProcess(['ping', '--registrar', registrar.asap, '--interval', '20ms', '--json']);
     await ping.event('answer');
     const view = await dump(registrar.enrp);
     expect(view.registrarId).toBe(0xabc);
@@ -248,7 +248,7 @@ describe('a registrar, two elements and their users', () => {
   });
 
   test('SIGTERM to an element with a session: its user continues with another one', async () => {
-    const ping = new CliProcess(['ping', '--registrar', registrar.asap, '--interval', '20', '--json']);
+    const ping = new CliProcess(['ping', '--registrar', registrar.asap, '--interval', '20ms', '--json']);
     expect(await ping.event('open')).toMatchObject({ elementId: 0x22 });
     const other = new CliProcess([
       'serve',
@@ -281,11 +281,11 @@ describe('no registrar has its exit code', () => {
   test.each([
     [['dump', '127.0.0.1:9'], 'registrar 127.0.0.1:9 (ENRP): cannot be reached; nothing answers over UDP'],
     [
-      ['ping', '--registrar', '127.0.0.1:9', '--deadline', '300'],
+      ['ping', '--registrar', '127.0.0.1:9', '--deadline', '300ms'],
       "[no-registrar] pool 'PingPongPool': no registrar answers: tried sctp://127.0.0.1:9 (no answer)",
     ],
     [
-      ['terminal', '--registrar', '127.0.0.1:9', '--deadline', '300'],
+      ['terminal', '--registrar', '127.0.0.1:9', '--deadline', '300ms'],
       "[no-registrar] pool 'EchoPool': no registrar answers: tried sctp://127.0.0.1:9 (no answer)",
     ],
   ])('%j', async (args, message) => {

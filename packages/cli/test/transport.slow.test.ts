@@ -37,7 +37,7 @@ test('a registrar with SCTP and TCP: the element uses TCP, and users and dump us
       '--count',
       '3',
       '--interval',
-      '20',
+      '20ms',
     ]);
     expect(stdout).toContain('ping 3: reply 3');
     expect(code).toBe(ExitCode.ok);

@@ -105,7 +105,7 @@ async function succeeds(process: CliProcess): Promise<void> {
 async function wholePool(machine: Machine, transport: string): Promise<void> {
   const variables = { RSERPOOL_SCOPE: 'staging', RSERPOOL_TRANSPORT: transport };
   const run = (line: string): CliProcess => machine.runWith(variables, ...line.split(' '));
-  const reports = '--json --status-server 127.0.0.1:45000 --status-interval 500';
+  const reports = '--json --status-server 127.0.0.1:45000 --status-interval 500ms';
   const started = [run(`registrar --announce --asap 127.0.0.1 --enrp 127.0.0.1 ${reports}`)];
   await started[0]?.event('ready');
   started.push(run(`registrar --asap 127.0.0.1:0 --enrp 127.0.0.1:0 --peer 127.0.0.1 --json`));

@@ -21,7 +21,7 @@ test('the demo kills elements and a registrar, loses nothing, and leaves no proc
     '--duration',
     '8',
     '--interval',
-    '50',
+    '50ms',
   ]).end();
   const result = JSON.parse(stdout.split('\n').at(-1) ?? '') as Record<string, unknown>;
   expect(result).toMatchObject({

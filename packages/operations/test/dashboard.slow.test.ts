@@ -15,11 +15,11 @@ test('the dashboard shows a network while its registrars come and go', async () 
   const first = await startRegistrar('--id', '0xa1', ...timers);
   const second = await startRegistrar('--id', '0xa2', '--peer', first.enrp, ...timers);
   const dashboard = new CliProcess([
-    ...['dashboard', first.enrp, '--status-listen', '127.0.0.1:0', '--interval', '200'],
+    ...['dashboard', first.enrp, '--status-listen', '127.0.0.1:0', '--interval', '200ms'],
     ...['--token', 'a token that stays', '--log-level', 'info'],
   ]);
   const { address } = JSON.parse(await dashboard.line('"listening"', 'stderr')) as { address: string };
-  const report = ['--status-server', address, '--status-interval', '200'];
+  const report = ['--status-server', address, '--status-interval', '200ms'];
   const url = new URL((await dashboard.line('dashboard ready: ')).replace('dashboard ready: ', ''));
   expect(url.searchParams.get('token')).toBe('a token that stays');
   const { view, leave } = await watchPage(url);

@@ -72,7 +72,7 @@ test('a resume fails if a live server does not obey, although another one serves
   await add(2);
   const lostOrders = vi.spyOn(Registrars.prototype, 'order').mockReturnValue();
   onTestFinished(() => lostOrders.mockRestore());
-  const { code, stderr } = await run('drain', '--pool', 'web', '--resume', '--timeout', '1');
+  const { code, stderr } = await run('drain', '--pool', 'web', '--resume', '--timeout', '1ms');
   expect([code, stderr]).toEqual([1, expect.stringContaining('no confirmation from web 0x00000001')]);
 });
 

@@ -53,7 +53,7 @@ test('invalid datagrams are logged, and do not stop later reports', async () => 
 test('the status monitor sees registrar and element come and go, and who is connected to whom', async () => {
   const monitor = new CliProcess(['status', '--listen', '127.0.0.1:0', '--json']);
   const { address } = JSON.parse(await monitor.line('"listening"', 'stderr')) as { address: string };
-  const report = ['--status-server', address, '--status-interval', '100'];
+  const report = ['--status-server', address, '--status-interval', '100ms'];
   const { process: registrar, asap, enrp } = await startRegistrar('--id', '0xabc', ...report);
   const element = new CliProcess(['serve', 'ping-pong', '--id', '0x11', '--registrar', asap, ...report]);
   expect(await monitor.line('1[1] PEs in 1 Pools')).toContain('"component":"registrar 00000abc"');

@@ -43,7 +43,7 @@ describe.skipIf(lacks(missingLinux('util-linux'), missingProgram('script')))('in
 
   test.each(['q', '\u0003'])('top shows what happens until %j, and cleans up', async (key) => {
     const { asap, enrp } = await startRegistrar();
-    const top = new CliProcess(['top', enrp, '--interval', '100'], inTerminal);
+    const top = new CliProcess(['top', enrp, '--interval', '100ms'], inTerminal);
     await top.line('home of 0');
     const element = new CliProcess(['serve', 'echo', '--id', '0xe1', '--registrar', asap]);
     await top.line('joined EchoPool');

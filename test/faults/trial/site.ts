@@ -223,11 +223,11 @@ export class Site {
       'ping',
       '--json',
       '--interval',
-      '50',
+      '50ms',
       '--silence',
-      '5000',
+      '5s',
       '--wait',
-      '30000',
+      '30s',
     ]);
   }
 

@@ -39,8 +39,11 @@ const settings = {
   interval: withDefault(duration('<seconds>', 'mean time between two jobs', { minMs: 1 }), 15_000),
   constant: flag('use exactly --size and --interval, instead of exponential distributions'),
   seed: integer('<n>', 'the same seed gives the same jobs (default: random)', { min: 0 }),
-  keepAlive: withDefault(duration('<ms>', 'keep-alive interval and timeout', { minMs: 1 }), 5_000),
-  deadline: withDefault(duration('<ms>', 'give up after this long without any server', { minMs: 1 }), 30_000),
+  keepAlive: withDefault(duration('<time>', 'keep-alive interval and timeout', { minMs: 1 }), 5_000),
+  deadline: withDefault(
+    duration('<time>', 'give up after this long without any server', { minMs: 1 }),
+    30_000,
+  ),
   json: flag('print JSON: one object for each job, and a summary'),
 };
 

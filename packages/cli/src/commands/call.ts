@@ -17,7 +17,7 @@ export const callCommand = defineCommand({
   ],
   settings: {
     timeout: withDefault(
-      duration('<ms>', 'how long to wait for the result, or for the first item of a stream', { minMs: 1 }),
+      duration('<time>', 'how long to wait for the result, or for the first item of a stream', { minMs: 1 }),
       10_000,
     ),
     ...clientSettings,

@@ -35,7 +35,7 @@ export const demoCommand = defineCommand({
       'how long clients send requests if nobody looks (default: 18s; with --invite until somebody does)',
       { minMs: 5_000 },
     ),
-    interval: withDefault(duration('<ms>', 'time between two requests of a client', { minMs: 1 }), 100),
+    interval: withDefault(duration('<time>', 'time between two requests of a client', { minMs: 1 }), 100),
     transport: choice('<transport>', 'transport to use (default: auto)', transportNames),
     tls: flag('use TLS with a new key, and encrypt state cookies'),
     json: flag('print one JSON object for each line, and the result last'),

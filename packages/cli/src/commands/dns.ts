@@ -2,7 +2,7 @@ import { startDnsServer, Zone } from '@rserpool/gateway';
 import { hostAndPortText } from '@rserpool/pool/internal';
 import { gatewaySettings, parsePort, runGateway } from '../gateway-service.ts';
 import { defineCommand } from '../program/define-command.ts';
-import { integer, parsed, text, texts, withDefault } from '../settings/setting.ts';
+import { parsed, text, texts, wholeSeconds, withDefault } from '../settings/setting.ts';
 
 /** `rserpool dns`: for load balancers and other programs that find servers by name. */
 export const dnsCommand = defineCommand({
@@ -23,7 +23,7 @@ export const dnsCommand = defineCommand({
       text('<domain>', 'the only domain that it answers for; other names get REFUSED'),
       'pool',
     ),
-    ttl: withDefault(integer('<seconds>', 'how long answers may be cached', { min: 0, max: 86_400 }), 1),
+    ttl: withDefault(wholeSeconds('how long answers may be cached', { min: 0, max: 86_400 }), 1),
     largeUdpTo: texts(
       '<network>',
       'clients that get UDP answers of up to 8,192 bytes, such as 192.0.2.0/24, in place of all private networks',

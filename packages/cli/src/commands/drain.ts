@@ -31,7 +31,7 @@ export const drainCommand = defineCommand({
     resume: flag('put them back into service'),
     force: flag('drain even the last server of a pool'),
     timeout: withDefault(
-      duration('<ms>', 'how long to wait until their calls have ended and their sessions have left', {
+      duration('<time>', 'how long to wait until their calls have ended and their sessions have left', {
         minMs: 1,
       }),
       orderTimeoutMs,

@@ -16,7 +16,10 @@ export const dumpCommand = defineCommand({
     },
   ],
   settings: {
-    timeout: withDefault(duration('<ms>', 'how long to wait for each answer', { minMs: 1 }), answerTimeoutMs),
+    timeout: withDefault(
+      duration('<time>', 'how long to wait for each answer', { minMs: 1 }),
+      answerTimeoutMs,
+    ),
     json: flag('print one JSON object'),
     ...associationSettings,
   },

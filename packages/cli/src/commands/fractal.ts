@@ -39,7 +39,7 @@ export const fractalCommand = defineCommand({
     ...statusReportSettings,
     pool: withDefault(text('<handle>', 'pool handle'), fractalPool),
     silence: withDefault(
-      duration('<ms>', 'switch to another server after this long without a part of the picture', {
+      duration('<time>', 'switch to another server after this long without a part of the picture', {
         minMs: 1,
       }),
       5_000,

@@ -31,7 +31,7 @@ export const gatewayCommand = defineCommand({
     httpName: texts('<name>', 'host name that clients may use, beside localhost and IP addresses'),
     allowOrigin: texts('<origin>', 'web pages that may use it, such as https://shop.example'),
     timeout: withDefault(
-      duration('<ms>', "how long to wait for a call's result or first item", { minMs: 1 }),
+      duration('<time>', "how long to wait for a call's result or first item", { minMs: 1 }),
       10_000,
     ),
     maxDeliveryAttempts: integer(

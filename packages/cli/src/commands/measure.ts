@@ -17,7 +17,7 @@ export const measureCommand = defineCommand({
       100_000,
     ),
     maxLateness: withDefault(
-      duration('<ms>', 'refuse a run if the packets of a phase are this late on average', { minMs: 1 }),
+      duration('<time>', 'refuse a run if the packets of a phase are this late on average', { minMs: 1 }),
       3, // each millisecond adds about 2 % to the times of LU-DPF
     ),
     seed: withDefault(integer('<n>', 'the same seed gives the same requests', { min: 0 }), 1),

@@ -6,7 +6,7 @@ import { ExitCode, exitCodeOf } from '../exit-code.ts';
 import type { Output } from '../output/output.ts';
 import { type CommandContext, defineCommand } from '../program/define-command.ts';
 import { deadlineSetting, patience } from '../settings/deadline-setting.ts';
-import { duration, flag, integer, text, withDefault } from '../settings/setting.ts';
+import { byteCount, duration, flag, integer, text, withDefault } from '../settings/setting.ts';
 import {
   clientOptions,
   clientSettings,
@@ -27,14 +27,14 @@ export const pingCommand = defineCommand({
     ...statusReportSettings,
     pool: withDefault(text('<handle>', 'pool handle'), pingPongPool),
     count: integer('<n>', 'number of pings (default: until Ctrl-C)', { min: 1 }),
-    interval: withDefault(duration('<ms>', 'time between two pings', { minMs: 1 }), 500),
-    size: withDefault(integer('<bytes>', 'payload of each ping', { min: 0, max: 60_000 }), 0),
+    interval: withDefault(duration('<time>', 'time between two pings', { minMs: 1 }), 500),
+    size: withDefault(byteCount('payload of each ping', { min: 0, max: 60_000 }), 0),
     silence: withDefault(
-      duration('<ms>', 'switch to another server after this long without a reply', { minMs: 1 }),
+      duration('<time>', 'switch to another server after this long without a reply', { minMs: 1 }),
       2000,
     ),
     deadline: deadlineSetting,
-    wait: withDefault(duration('<ms>', 'how long to wait for outstanding replies', { minMs: 0 }), 10_000),
+    wait: withDefault(duration('<time>', 'how long to wait for outstanding replies', { minMs: 0 }), 10_000),
     json: flag('print JSON: one object for each reply and failover, and a summary'),
     untilStdinEnds,
   },
@@ -44,7 +44,7 @@ export const pingCommand = defineCommand({
       'ping --count 10',
       'send ten pings through the registrar on this machine; the exit code is 0 if none was lost',
     ],
-    ['ping --registrar 10.1.1.1 --registrar 10.1.1.2 --interval 100', 'use two registrars, until Ctrl-C'],
+    ['ping --registrar 10.1.1.1 --registrar 10.1.1.2 --interval 100ms', 'use two registrars, until Ctrl-C'],
     ['ping --registrar tcp://10.1.1.1', 'use TCP, for example through a firewall'],
     ['ping --tls-ca pool-ca.pem', 'use TLS, and trust certificates of this authority'],
     ['ping --count 100 --json', 'print every reply as JSON, and the summary last'],

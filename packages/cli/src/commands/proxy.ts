@@ -33,30 +33,29 @@ export const proxyCommand = defineCommand({
     stickyKeyFile: text('<file>', 'a secret with which the cookies of --sticky insert outlast any restart'),
     reloadable: flag('on SIGHUP, start anew with the installed release and --config, and refuse no client'),
     connectTimeout: withDefault(
-      duration('<ms>', 'try the next server after this time', { minMs: 1 }),
+      duration('<time>', 'try the next server after this time', { minMs: 1 }),
       followDefaults.connectTimeoutMs,
     ),
     timeout: withDefault(
       duration(
-        '<ms>',
+        '<time>',
         'how long to wait for an HTTP response, or to keep an idle UDP flow. A GET, HEAD, OPTIONS or TRACE that times out goes to one more server',
         { minMs: 1 },
       ),
       60_000,
     ),
-    bodyTimeout: duration('<ms>', 'how long an HTTP body may stall, or 0 for no limit; see below', {
+    bodyTimeout: duration('<time>', 'how long an HTTP body may stall, or 0 for no limit; see below', {
       minMs: 0,
-      usualMs: 60_000,
     }),
     drain: duration(
       '<seconds>',
       `close connections this long after their server was drained; if given, also after it left the pool in any other way (default: ${followDefaults.drainMs / 1_000}s)`,
-      { minMs: 0, usualMs: followDefaults.drainMs },
+      { minMs: 0 },
     ),
     keepLost: duration(
       '<seconds>',
       'if no listed server works, use those that the registrars have lost within this time; see below (default: off)',
-      { minMs: 0, usualMs: 60_000 },
+      { minMs: 0 },
     ),
     accessLog: text(
       '<file>',

@@ -45,17 +45,13 @@ export const registerCommand = defineCommand({
       '<path>',
       'path or URL whose status is 200 to 399 while the server works; certificates are not verified. A path is requested at the published address, with Host: 127.0.0.1:PORT unless <server> names a host',
     ),
-    checkInterval: duration('<ms>', 'time between two checks (default: 500ms; 1s with --check)', {
+    checkInterval: duration('<time>', 'time between two checks (default: 500ms; 1s with --check)', {
       minMs: 10,
-      usualMs: 1_000,
     }),
     checkTimeout: duration(
-      '<ms>',
+      '<time>',
       'time after which a check has failed (default: 5s; 2s with --check-http)',
-      {
-        minMs: 10,
-        usualMs: 5_000,
-      },
+      { minMs: 10 },
     ),
     checkFailures: withDefault(
       integer('<n>', 'failed checks in a row that take the server out', { min: 1 }),
@@ -70,7 +66,7 @@ export const registerCommand = defineCommand({
       '<command>',
       'report the load that a shell command prints: 0.25, 25% or 5/20. If the command fails or takes 5s, the load is 100%',
     ),
-    loadInterval: withDefault(duration('<ms>', 'time between two load reports', { minMs: 100 }), 1_000),
+    loadInterval: withDefault(duration('<time>', 'time between two load reports', { minMs: 100 }), 1_000),
     policy: parsed(
       '<policy>',
       'how clients choose among the servers of the pool (default: round-robin; with a load, randomized-least-used, since least-used sends all clients to one server between two reports)',

@@ -101,10 +101,11 @@ const settings = {
         min: 1,
       },
     ),
-    distanceStep: duration('<ms>', 'round distances to multiples of this, for policies that consider delay', {
-      minMs: 1,
-      usualMs: 10,
-    }),
+    distanceStep: duration(
+      '<time>',
+      'round distances to multiples of this, for policies that consider delay',
+      { minMs: 1 },
+    ),
     policyModule: texts(
       '<file>',
       'JavaScript module with a custom selection policy; parameters follow as in ./mine.mjs:choices=2',

@@ -13,7 +13,7 @@ export const resolveCommand = defineCommand({
   arguments: [{ name: '<pool>', description: 'pool to look up' }],
   settings: {
     all: flag('print all servers, in the order in which to try them; warns if the registrar cuts the list'),
-    timeout: withDefault(duration('<ms>', 'how long to wait for a registrar', { minMs: 1 }), 5_000),
+    timeout: withDefault(duration('<time>', 'how long to wait for a registrar', { minMs: 1 }), 5_000),
     json: flag('print one JSON object for each server, with its protocol'),
     ...clientSettings,
     ...clientPolicySettings,

@@ -85,8 +85,8 @@ const settings = {
   ...statusReportSettings,
   ...inGroup('Advanced', {
     id: identifier('identifier of the server (default: random)'),
-    life: duration('<ms>', 'registration life', { minMs: 1000 }),
-    idleTimeout: duration('<ms>', 'disconnect clients that are silent for this long (default: never)', {
+    life: duration('<time>', 'registration life', { minMs: 1000 }),
+    idleTimeout: duration('<time>', 'disconnect clients that are silent for this long (default: never)', {
       minMs: 1,
     }),
     recommend: integer('<n>', 'tell clients this many other servers to use if this one fails (default: 0)', {

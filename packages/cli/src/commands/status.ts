@@ -20,7 +20,7 @@ export const statusCommand = defineCommand({
       ),
       defaultAddress,
     ),
-    refresh: withDefault(duration('<ms>', 'time between two updates of the table', { minMs: 100 }), 1000),
+    refresh: withDefault(duration('<time>', 'time between two updates of the table', { minMs: 100 }), 1000),
     for: duration('<seconds>', 'exit after this time; fails if no report arrived', { minMs: 0 }),
     once: flag('exit after the first report'),
     json: flag('print one JSON object for each report'),
@@ -29,7 +29,7 @@ export const statusCommand = defineCommand({
   examples: [
     ['status', 'show all components that report to this machine, until Ctrl-C'],
     ['status --json --for 10', 'print every report for ten seconds'],
-    ['registrar --status-server 127.0.0.1 --status-interval 500', 'start a registrar that reports to it'],
+    ['registrar --status-server 127.0.0.1 --status-interval 500ms', 'start a registrar that reports to it'],
   ],
   async run({ output, log, interruption }, settings) {
     const ending = new AbortController();

@@ -24,7 +24,7 @@ export const terminalCommand = defineCommand({
     pool: withDefault(text('<handle>', 'pool handle'), echoPool),
     deadline: deadlineSetting,
     wait: withDefault(
-      duration('<ms>', 'how long to wait for outstanding replies at the end of the input', { minMs: 0 }),
+      duration('<time>', 'how long to wait for outstanding replies at the end of the input', { minMs: 0 }),
       2000,
     ),
     json: flag('print one JSON object for each reply and failover'),

@@ -5,7 +5,7 @@ import { Interruption } from '../interruption.ts';
 import { logLevels, stderrLog } from '../log.ts';
 import { lossyStream } from '../output/lossy-stream.ts';
 import { type Output, streamOutput } from '../output/output.ts';
-import { addSettings, doubtfulTimes, givenSettings, settingValues } from '../settings/read-settings.ts';
+import { addSettings, entriesWithoutUnit, givenSettings, settingValues } from '../settings/read-settings.ts';
 import { choice, type SettingTable, type SettingValues, withDefault } from '../settings/setting.ts';
 import { checkVariableNames, hasIgnoredRegistrarVariable, ignoredRegistrarText } from './variable-notices.ts';
 
@@ -105,7 +105,7 @@ export function defineCommand<const Table extends SettingTable>(spec: CommandSpe
       try {
         const values = settingValues(given, spec.settings);
         for (const text of given.warnings) context.log('warn', 'entry ignored', { text });
-        for (const text of doubtfulTimes(given, spec.settings))
+        for (const text of entriesWithoutUnit(given, spec.settings))
           context.log('warn', 'time without a unit', { text });
         finish(await spec.run(context, values, operands));
         await context.output.flushed(interruption.signal);

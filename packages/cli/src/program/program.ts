@@ -63,8 +63,8 @@ const settingsText = [
   'line takes precedence over the environment, and the environment over the file.',
   'Separate several values by spaces: RSERPOOL_REGISTRAR="10.1.1.1 10.1.1.2".',
   '',
-  'Give times a unit: 500ms, 10s, 5m, 1h. A bare number is milliseconds or seconds,',
-  'as the help of each option says.',
+  'Give times a unit: 500ms, 10s, 5min, 1h. Only options that show <seconds> in',
+  'their help also take a bare number.',
 ];
 
 const exitCodeNotes = ['"rserpool call" exits with 1 instead of 3, 4 or 5. Its message has the reason.'];

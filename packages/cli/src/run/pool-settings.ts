@@ -37,7 +37,7 @@ export const poolSettings = {
       '<path>',
       'where the hosts have Node.js (default: the first that is new enough in their PATH, nvm or conda; a host without any gets this one, in ~/.cache/rserpool or else in its temporary folder)',
     ),
-    sshdelay: duration('<seconds>', 'least time between two logins', { minMs: 0, usualMs: 1_000 }),
+    sshdelay: duration('<seconds>', 'least time between two logins', { minMs: 0 }),
   }),
   ...inGroup('Slurm', {
     slurm: integer(

@@ -1,4 +1,5 @@
 import { defaultKeepMs, type Limit, parseHalt, type RunJobsOptions, scriptingPool } from '@rserpool/jobs';
+import { parseSizeBytes } from '@rserpool/runtime/quantities';
 import {
   choice,
   duration,
@@ -16,10 +17,8 @@ import {
 import { statusReportSettings } from '../settings/shared-settings.ts';
 import { poolSettings } from './pool-settings.ts';
 
-const time = (description: string): Setting<Limit, undefined> => ({
-  ...growing('<seconds>', description, timeMs),
-  bareTime: { unit: 's' },
-});
+const time = (description: string): Setting<Limit, undefined> =>
+  growing('<seconds>', description, (given) => parseDuration(given, 's', 1));
 const short = <T extends Setting<unknown>>(letter: string, setting: T): T => ({ ...setting, short: letter });
 /** Repeatable, but the environment variable holds one value, which may have spaces. */
 const wholeTexts = (argument: string, description: string): Setting<readonly string[]> => ({
@@ -159,7 +158,7 @@ const limitSettings = inGroup('Limits', {
     ),
   ),
   cpus: integer('<n>', 'slots that a job takes (default: 1)', { min: 1 }),
-  delay: duration('<seconds>', 'least time between the starts of two jobs', { minMs: 0, usualMs: 1_000 }),
+  delay: duration('<seconds>', 'least time between the starts of two jobs', { minMs: 0 }),
   retries: withDefault(
     integer(
       '<n>',
@@ -217,16 +216,11 @@ function jobLimit(text: string): Pick<RunJobsOptions, 'maxJobs' | 'jobsPerMachin
   throw new Error(`expected a number such as 4, -1 or 50%, got '${text}'`);
 }
 
-function timeMs(text: string): number {
-  return /^[\d.]+d$/.test(text) ? 24 * parseDuration(text.slice(0, -1), 'h', 1) : parseDuration(text, 's', 1);
-}
+export const blockBytes = (text: string): number => sizeBytes(text, 1_000);
 
-export const blockBytes = (text: string): number => sizeBytes(text, /[kmgt]$/.test(text) ? 1_000 : 1_024);
-
-function sizeBytes(text: string, kilo = 1_024): number {
-  const [, amount = '', unit = ''] = /^(\d+(?:\.\d+)?)([KMGT]?)$/i.exec(text) ?? [];
-  const bytes = Math.floor(Number(amount) * kilo ** ' KMGT'.indexOf(unit.toUpperCase() || ' '));
-  if (bytes > 0) return bytes;
+function sizeBytes(text: string, lowerCaseBase?: 1_000): number {
+  const bytes = parseSizeBytes(text, lowerCaseBase);
+  if (bytes !== undefined && bytes > 0) return bytes;
   throw new Error(`expected a size such as 500M or 2G, got '${text}'`);
 }
 

@@ -56,9 +56,8 @@ export const nodeCommand = defineCommand({
       600_000,
     ),
     serverCheckInterval: withDefault(
-      duration('<ms>', 'time between two checks of the server; over TCP, each opens a connection', {
+      duration('<time>', 'time between two checks of the server; over TCP, each opens a connection', {
         minMs: 10,
-        usualMs: 1_000,
       }),
       1_000,
     ),

@@ -2,7 +2,7 @@ import type { SessionOptions } from '@rserpool/pool';
 import { duration } from './setting.ts';
 
 export const deadlineSetting = duration(
-  '<ms>',
+  '<time>',
   'give up after this long without any server (default: 30s, and at once if the pool is unknown)',
   { minMs: 1 },
 );

@@ -7,10 +7,10 @@ import {
   severalValues,
   variableName,
 } from '@rserpool/pool/internal';
+import { isBareNumber } from '@rserpool/runtime/quantities';
 import { type Command, Option } from 'commander';
 import * as z from 'zod';
 import { CommandError, ExitCode } from '../exit-code.ts';
-import { doubtAbout, unitNames } from './bare-times.ts';
 import { readOptionFile, wrongOption } from './option-file.ts';
 import { type Setting, type SettingTable, type SettingValues, unknownEntryText } from './setting.ts';
 import { parseConfig } from './parse-config.ts';
@@ -99,20 +99,24 @@ function givenTexts(
   return { source: variableName(written), texts };
 }
 
-/** One warning for each time in effect that has no unit and looks mistaken. */
-export function doubtfulTimes(given: GivenSettings, table: SettingTable): readonly string[] {
+/** One warning for each entry of the configuration file that is in effect, and would need a unit on the command line. */
+export function entriesWithoutUnit(given: GivenSettings, table: SettingTable): readonly string[] {
+  const { written } = given;
+  if (written === undefined) return [];
   return Object.entries(table).flatMap(([name, setting]) => {
-    const { bareTime, initial } = setting;
-    if (bareTime === undefined) return [];
-    const { source, texts } = givenTexts(given, name, setting) ?? {
-      source: `${given.written?.path ?? ''}: ${writtenName(name)}`,
-      texts: [String(valueAt(given.written?.content, [writtenName(name)]))],
-    };
-    const usualMs = typeof initial === 'number' ? initial : bareTime.usualMs;
-    const limits = texts.at(-1)?.split('..') ?? []; // `run --time 10..60` has two
-    const [doubt] = limits.flatMap((text) => doubtAbout(text, { ...bareTime, usualMs }) ?? []);
-    return doubt === undefined ? [] : [`${source}: ${doubt}`];
+    const text = String(valueAt(written.content, [writtenName(name)]));
+    if (!lacksUnit(setting, text) || givenTexts(given, name, setting) !== undefined) return [];
+    return `${written.path}: ${writtenName(name)}: ${text.trim()} means milliseconds. ${unitAdvice(text)}`;
   });
+}
+
+function lacksUnit(setting: Setting<unknown>, text: string): boolean {
+  return setting.needsUnit === true && isBareNumber(text) && Number(text) !== 0;
+}
+
+function unitAdvice(text: string): string {
+  const amount = text.trim();
+  return `Write ${amount}ms for milliseconds, or ${amount}s for seconds.`;
 }
 
 /** Options of the command line for these values, so that another process gets the same. */
@@ -140,7 +144,7 @@ function optionOf(name: string, setting: Setting<unknown>): Option {
   const isPlain = typeof initial === 'string' || typeof initial === 'number';
   const hasInitial = initial !== undefined && !Array.isArray(initial);
   const shown = (hasInitial ? setting.toText?.(initial) : undefined) ?? (isPlain ? initial : undefined);
-  const unit = setting.bareTime === undefined ? '' : `; a bare number is ${unitNames[setting.bareTime.unit]}`;
+  const unit = setting.argument === '<seconds>' ? '; a bare number is seconds' : '';
   const description = setting.description.replace(/(?= \(default)|$/, unit);
   const option = new Option(flags, description + (shown === undefined ? '' : ` (default: ${shown})`));
   option.negate = false; // --no-x is a setting of that name, also in the environment and in files
@@ -156,6 +160,8 @@ function optionOf(name: string, setting: Setting<unknown>): Option {
 /** @param source the option or variable, for error messages */
 function fromTexts(source: string, setting: Setting<unknown>, given: readonly string[]): unknown {
   const value = setting.fromText(given);
+  if (typeof value === 'string' && lacksUnit(setting, value))
+    throw wrongOption(source, `a time needs a unit. ${unitAdvice(value)}`);
   const result = setting.schema.safeParse(value);
   if (result.success) return result.data;
   const problems = result.error.issues.map((issue) => {

@@ -1,7 +1,7 @@
 import { looksSecret } from '@rserpool/pool/internal';
 import { messageOf } from '@rserpool/runtime';
+import { isBareNumber, parseSizeBytes, parseTimeMs } from '@rserpool/runtime/quantities';
 import * as z from 'zod';
-import { type BareTime, unitNames } from './bare-times.ts';
 
 /**
  * A setting can be an option on the command line, an environment variable, or an entry of the configuration file. The key `maxSessions` in
@@ -28,8 +28,8 @@ export interface Setting<Value, Initial = Value> {
   readonly repeatable?: boolean;
   /** The variable of this name belongs to other commands, where it means something else. */
   readonly ignoresEnvironment?: boolean;
-  /** Set for times, which may lack their unit. */
-  readonly bareTime?: BareTime;
+  /** A time for which a bare number other than 0 is an error, except in a configuration file, where it is milliseconds. */
+  readonly needsUnit?: boolean;
 }
 
 export type SettingTable = Readonly<Record<string, Setting<unknown>>>;
@@ -80,10 +80,15 @@ export function texts(argument: string, description: string): Setting<readonly s
   };
 }
 
+interface IntegerRange {
+  readonly min: number;
+  readonly max?: number;
+}
+
 export function integer(
   argument: string,
   description: string,
-  range: { readonly min: number; readonly max?: number },
+  range: IntegerRange,
 ): Setting<number, undefined> {
   return {
     argument,
@@ -109,29 +114,47 @@ export function positiveNumber(argument: string, description: string): Setting<n
   };
 }
 
-const unitsMs = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 } as const;
+/** A number of bytes, which may have a unit: `1400`, `10kB`. */
+export function byteCount(description: string, range: IntegerRange): Setting<number, undefined> {
+  return withUnits(integer('<bytes>', description, range), parseSizeBytes);
+}
+
+/** A number of whole seconds, which may have a unit: `30`, `5min`. */
+export function wholeSeconds(description: string, range: IntegerRange): Setting<number, undefined> {
+  return withUnits(integer('<seconds>', description, range), (given) => {
+    const ms = parseTimeMs(given);
+    return ms === undefined ? undefined : ms / 1_000;
+  });
+}
+
+function withUnits(
+  setting: Setting<number, undefined>,
+  parse: (text: string) => number | undefined,
+): Setting<number, undefined> {
+  const convert = (value: unknown): unknown =>
+    typeof value === 'string' && !isBareNumber(value) ? (parse(value) ?? value) : value;
+  return { ...setting, schema: z.preprocess(convert, setting.schema) };
+}
 
 /**
- * A time, in milliseconds: `500ms`, `10s`, `5m` or `1h`.
- * @param argument the unit of a number without one
+ * A time, in milliseconds: `500ms`, `10s`, `5min` or `1h`.
+ * @param argument with `<seconds>`, a bare number is seconds. For `<time>`, see {@link Setting.needsUnit}
  */
 export function duration(
-  argument: '<ms>' | '<seconds>',
+  argument: '<time>' | '<seconds>',
   description: string,
-  { minMs, usualMs }: { readonly minMs: number } & Pick<BareTime, 'usualMs'>,
+  { minMs }: { readonly minMs: number },
 ): Setting<number, undefined> {
-  const unit = argument === '<ms>' ? 'ms' : 's';
-  const read = (text: string): number => parseDuration(text, unit, minMs);
-  return { ...parsed(argument, description, read, durationText), bareTime: { unit, usualMs } };
+  const needsUnit = argument === '<time>';
+  const read = (text: string): number => parseDuration(text, needsUnit ? 'ms' : 's', minMs);
+  return { ...parsed(argument, description, read, durationText), needsUnit };
 }
 
 /** @returns milliseconds @throws Error */
-export function parseDuration(text: string, plainUnit: keyof typeof unitsMs, minMs: number): number {
-  const [, amount = '', unit = plainUnit] = /^(\d+(?:\.\d+)?|\.\d+)\s*(ms|s|m|h)?$/.exec(text.trim()) ?? [];
-  const ms = amount === '' ? NaN : Number(amount) * unitsMs[unit as keyof typeof unitsMs]; // the expression matches no other unit
-  if (ms >= minMs) return ms;
-  const meaning =
-    plainUnit === 'ms' && amount === text.trim() && ms > 0 ? `, which means ${unitNames.ms}` : '';
+export function parseDuration(text: string, bareUnit: 'ms' | 's', minMs: number): number {
+  const ms = parseTimeMs(text, bareUnit);
+  if (ms !== undefined && ms >= minMs) return ms;
+  const meaning = bareUnit === 'ms' && isBareNumber(text) && ms !== 0 ? ', which means milliseconds' : '';
   throw new Error(
     `expected a time of at least ${durationText(minMs)}, such as 500ms or 10s, got '${text}'${meaning}`,
   );

@@ -11,11 +11,11 @@ import { parseHostAndPort } from '@rserpool/pool/internal';
 import { defaultTransportTiming } from '@rserpool/transport';
 import { componentStatusPort } from '@rserpool/wire';
 import {
+  byteCount,
   choice,
   duration,
   flag,
   inGroup,
-  integer,
   namesOf,
   numbers,
   parsed,
@@ -35,8 +35,7 @@ export const associationSettings = {
       transportNames,
     ),
     scope: text('<name>', 'name of the operation scope, such as production; other names are refused'),
-    mtu: integer(
-      '<bytes>',
+    mtu: byteCount(
       'largest IP packet of SCTP in UDP and sctp-raw (default: 1280, or what path MTU discovery finds)',
       { min: 1_280, max: 65_535 },
     ),
@@ -202,7 +201,7 @@ export const statusReportSettings = inGroup('Monitoring', {
     'send status reports to `rserpool status` there (default port: 2960)',
     (text) => parseHostAndPort(text, { host: '127.0.0.1', port: componentStatusPort }),
   ),
-  statusInterval: withDefault(duration('<ms>', 'time between two status reports', { minMs: 100 }), 1_000),
+  statusInterval: withDefault(duration('<time>', 'time between two status reports', { minMs: 100 }), 1_000),
 });
 
 export const untilStdinEnds = flag(

@@ -17,8 +17,11 @@ export const watchSettings = {
     'also receive status reports at this UDP address, to show clients and sessions (default port: 2960)',
     (address) => parseHostAndPort(address, { host: '0.0.0.0', port: componentStatusPort }),
   ),
-  interval: withDefault(duration('<ms>', 'time between two looks at each registrar', { minMs: 100 }), 2_000),
-  timeout: withDefault(duration('<ms>', 'how long to wait for each answer', { minMs: 1 }), 5_000),
+  interval: withDefault(
+    duration('<time>', 'time between two looks at each registrar', { minMs: 100 }),
+    2_000,
+  ),
+  timeout: withDefault(duration('<time>', 'how long to wait for each answer', { minMs: 1 }), 5_000),
   ...associationSettings,
 };
 

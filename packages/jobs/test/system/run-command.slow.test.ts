@@ -130,7 +130,7 @@ test('a run reports how far it is, for the live page', async () => {
   );
   onTestFinished(() => receiver.close());
   const seen = join(folder, 'seen');
-  const report = ['--status-server', receiver.address, '--status-interval', '100'];
+  const report = ['--status-server', receiver.address, '--status-interval', '100ms'];
   const running = runHere([
     'run',
     '--registrar',

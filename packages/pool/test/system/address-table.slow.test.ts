@@ -139,7 +139,7 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft'))).each(['SCTP', 'TL
       const registrar = ['--registrar', server.address];
       await startFirstRegistrar(server);
       await server.run('serve', 'ping-pong', ...registrar, ...as('server')).event('ready');
-      const pace = ['--count', '80', '--interval', '50', '--silence', '60000'];
+      const pace = ['--count', '80', '--interval', '50ms', '--silence', '60s'];
       const client = host.run('ping', ...pace, ...registrar, ...as('client'));
       await client.event('answer');
       if (transport === 'SCTP') {
@@ -188,7 +188,7 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft'))).each(['SCTP', 'TL
         const client = other.run(
           'ping',
           '--interval',
-          '50',
+          '50ms',
           '--log-level',
           'debug',
           ...atFirst,

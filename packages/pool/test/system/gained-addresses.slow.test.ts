@@ -23,7 +23,7 @@ async function startPool([registrarHost, serverHost, clientHost]: Machines, tran
   await registrarHost.run('registrar', '--asap', '0.0.0.0', '--enrp', '0.0.0.0', ...common).event('ready');
   const server = serverHost.run('serve', 'ping-pong', '--log-level', 'debug', ...options);
   await server.event('ready');
-  const ping = clientHost.run('ping', '--interval', '100', '--silence', '20000', ...options);
+  const ping = clientHost.run('ping', '--interval', '100ms', '--silence', '20s', ...options);
   const answerCount = () => ping.stdout.split('"answer"').length;
   const pool = {
     server,

@@ -26,11 +26,11 @@ describe.skipIf(lacks(whyNoNetworks()))('paths between machines', () => {
     addSecondNetwork(lan, [server, client], '8mbit');
     await server.run('registrar', '--asap', '0.0.0.0', '--enrp', '0.0.0.0', '--json').event('ready');
     await server.run('serve', 'ping-pong', '--json', '--registrar', server.address).event('ready');
-    const options = `--multipath lia --count 60 --size 30000 --silence 60000 --wait 60000 --registrar ${server.address}`;
+    const options = `--multipath lia --count 60 --size 30000 --silence 60s --wait 60s --registrar ${server.address}`;
     const startPing = (more: string): CliProcess => client.run('ping', ...`${options} ${more}`.split(' '));
 
     // One path cannot carry this rate.
-    const shared = await pathsOf(startPing('--interval 1'));
+    const shared = await pathsOf(startPing('--interval 1ms'));
     expect(shared.map(({ to, state }) => [to, state])).toEqual([
       [server.address, 'active'],
       [secondAddressOf(server), 'active'],
@@ -40,14 +40,14 @@ describe.skipIf(lacks(whyNoNetworks()))('paths between machines', () => {
 
     // Each network in turn, since the scheduler may favour either one by itself.
     for (const [index, network] of ['10.9.0.0/24', '10.8.0.0/24'].entries()) {
-      const paths = await pathsOf(startPing(`--interval 50 --backup-network ${network}`));
+      const paths = await pathsOf(startPing(`--interval 50ms --backup-network ${network}`));
       expect(paths[index]?.state).toBe('active, backup');
       // It may carry some pings before the other path is confirmed, or after a timeout there.
       expect(paths[index]?.sent).toBeLessThan(10 * 30_000);
       expect(paths[1 - index]?.sent).toBeGreaterThan(50 * 30_000);
     }
 
-    const ping = startPing('--interval 50 --backup-network 10.8.0.0/24');
+    const ping = startPing('--interval 50ms --backup-network 10.8.0.0/24');
     await ping.line('ping 5:');
     server.plug('down');
     const [, lastResort] = await pathsOf(ping);

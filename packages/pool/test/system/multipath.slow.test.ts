@@ -29,7 +29,7 @@ async function startPings(registrar: Machine, server: Machine, client: Machine):
   const options = ['--json', '--registrar', registrar.address];
   await registrar.run('registrar', '--asap', '0.0.0.0', '--enrp', '0.0.0.0', '--json').event('ready');
   await server.run('serve', 'ping-pong', ...options).event('ready');
-  const ping = client.run('ping', '--count', '80', '--interval', '50', '--silence', '10000', ...options);
+  const ping = client.run('ping', '--count', '80', '--interval', '50ms', '--silence', '10s', ...options);
   await vi.waitFor(() => expect(ping.stdout.split('"answer"').length).toBeGreaterThan(5), whenever);
   return ping;
 }
@@ -63,15 +63,15 @@ describe.skipIf(lacks(whyNoNetworks()))('paths between machines', { timeout: 180
   });
 
   test.for([
-    ['a busy', '50'],
-    ['an idle', '600000'],
+    ['a busy', '50ms'],
+    ['an idle', '600s'],
   ] as const)('%s client that gets no new address in time fails over', async ([, interval], { lan }) => {
     const [server, client] = [lan.machine(1), lan.machine(2)];
     const options = ['--json', '--registrar', server.address];
     await server.run('registrar', '--asap', '0.0.0.0', '--enrp', '0.0.0.0', '--json').event('ready');
     await server.run('serve', 'ping-pong', ...options).event('ready');
     // Only the transport can end the connection. Its timeouts are tested in virtual time, in sctp-patience.
-    const ping = client.run('ping', '--interval', interval, '--silence', '600000', ...options);
+    const ping = client.run('ping', '--interval', interval, '--silence', '600s', ...options);
     await ping.event('answer');
     client.ip('addr', 'flush', 'dev', 'eth0', 'scope', 'global');
     expect(await ping.event('disconnect')).toMatchObject({ reason: 'lost' });

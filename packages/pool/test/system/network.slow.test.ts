@@ -27,7 +27,7 @@ async function startElement(at: Machine, ...options: readonly string[]): Promise
 /** Pings the pool, three times by default. @returns the summary */
 async function ping(from: Machine, ...options: readonly string[]): Promise<unknown> {
   const { stdout, stderr } = await from
-    .run('ping', '--count', '3', '--interval', '50', '--json', ...options)
+    .run('ping', '--count', '3', '--interval', '50ms', '--json', ...options)
     .end();
   const summary = stdout.split('\n').findLast((line) => line.includes('"event":"summary"'));
   return summary === undefined ? `${stdout}\n${stderr}` : JSON.parse(summary);
@@ -82,7 +82,7 @@ describe
         for (const machine of [one, two])
           await startElement(machine, '--registrar', two.address, '--listen', 'sctp://0.0.0.0:7000');
         await vi.waitFor(async () => expect(await elementAddresses(one)).toHaveLength(2), whenever);
-        const pings = await ping(one, '--registrar', one.address, '--count', '60', '--interval', '100');
+        const pings = await ping(one, '--registrar', one.address, '--count', '60', '--interval', '100ms');
         expect(pings).toMatchObject({ answered: 60, lost: 0, failovers: [] });
         expect(registrars.map(({ stderr }) => stderr).join('\n')).not.toMatch(/"reason":"(lost|aborted)"/);
       },
@@ -95,7 +95,7 @@ describe
         const [registrar, server, client] = [lan.machine(1), lan.machine(2), lan.machine(3)];
         await startRegistrar(registrar);
         await startElement(server, '--registrar', registrar.address);
-        const pings = client.run('ping', '--registrar', registrar.address, '--interval', '100', '--json');
+        const pings = client.run('ping', '--registrar', registrar.address, '--interval', '100ms', '--json');
         await pings.event('answer');
         client.changeAddress('10.9.0.33');
         const answers = (): number => pings.stdout.split('"answer"').length;

@@ -1,19 +1,14 @@
-import { keysOf } from './keys-of.ts';
+import { isBareNumber, parseTimeMs, timeUnits } from '@rserpool/runtime/quantities';
 import type { Words } from './words.ts';
-
-const unitsMs = { ms: 1, s: 1_000, min: 60_000, h: 3_600_000 } as const;
 
 /** `2 s`, `1.5 s`, `250ms`, `10 min`; in milliseconds. */
 export function readDuration(words: Words): number {
-  const text = words.next('a duration such as 250 ms or 2 s');
-  const match = /^(\d+(?:\.\d+)?)(.*)$/.exec(text);
-  if (match === null) words.failLast(`expected a duration such as 250 ms or 2 s, got '${text}'`);
-  const [, number = '', attached = ''] = match;
-  const unit = attached === '' ? words.choice('a unit of time', keysOf(unitsMs)) : attached;
-  const unitMs = isUnit(unit) ? unitsMs[unit] : undefined;
-  if (unitMs === undefined)
-    words.failLast(`expected one of the units ms, s, min, h, got '${unit}' in '${text}'`);
-  return Number(number) * unitMs;
+  const what = 'a duration such as 250 ms or 2 s';
+  const word = words.next(what);
+  const text = isBareNumber(word) ? word + words.choice('a unit of time', timeUnits) : word;
+  return (
+    parseTimeMs(text) ?? words.failLast(`expected ${what}, got '${text}' (units: ${timeUnits.join(', ')})`)
+  );
 }
 
 /** `10 %` or `2.5%`; as a fraction. */
@@ -51,8 +46,4 @@ export function readNumber(words: Words): number {
 /** For people: the largest unit that leaves few digits. */
 export function durationText(durationMs: number): string {
   return durationMs >= 1_000 || durationMs === 0 ? `${durationMs / 1_000} s` : `${durationMs} ms`;
-}
-
-function isUnit(unit: string): unit is keyof typeof unitsMs {
-  return Object.hasOwn(unitsMs, unit);
 }

@@ -25,7 +25,7 @@ function poolSizeOf({ death, client, maxDeliveryAttempts }: PoisonRow): number {
 function frontCommands({ client, maxDeliveryAttempts }: PoisonRow): string[] {
   const limit = maxDeliveryAttempts === undefined ? '' : ` --max-delivery-attempts ${maxDeliveryAttempts}`;
   const gateway = (port: number): string =>
-    `gateway ${pool} --listen ${port} --timeout ${patienceMs}${limit}`;
+    `gateway ${pool} --listen ${port} --timeout ${patienceMs}ms${limit}`;
   const commands = {
     gateway: [gateway(frontPort)],
     'two gateways': [gateway(frontPort), gateway(frontPort + 1)],

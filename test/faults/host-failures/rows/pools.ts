@@ -9,7 +9,7 @@ import { expectMetrics, nextDatagram, openUdp } from '../peers/sockets.ts';
 import { addresses, pool, ports } from '../row.ts';
 import type { Rows } from '../row.ts';
 
-const reportsStatus = `--status-server registrar.test:${ports.status} --status-interval 500`;
+const reportsStatus = `--status-server registrar.test:${ports.status} --status-interval 500ms`;
 const metrics = `0.0.0.0:${ports.metrics}`;
 /** Without it, a client gives up after 30 s without a server. */
 const patientClient = `--pool ${pool} --deadline 1h --json`;
