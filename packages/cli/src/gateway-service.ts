@@ -6,11 +6,11 @@ import {
   type HostAndPort,
   type HttpRoute,
   type HttpServer,
+  type MetricRegistry,
   parseHostAndPort,
   serveHttp,
   textAnswer,
 } from '@rserpool/pool/internal';
-import type { Registry } from 'prom-client';
 import { ExitCode } from './exit-code.ts';
 import { metricsRoute } from './metrics-route.ts';
 import type { CommandContext } from './program/define-command.ts';
@@ -46,7 +46,7 @@ export const gatewaySettings = {
 /** Serves {@link metricsSetting}. */
 export function serveMetrics(
   at: HostAndPort,
-  registry: Registry,
+  registry: MetricRegistry,
   isReady: () => boolean,
 ): Promise<HttpServer> {
   const routes = new Map<string, HttpRoute>([

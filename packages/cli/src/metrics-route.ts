@@ -1,25 +1,27 @@
-import type { HttpAnswer } from '@rserpool/pool/internal';
+import { type HttpAnswer, type MetricRegistry, metricsContentType } from '@rserpool/pool/internal';
 import { collectDefaultMetrics, Registry } from 'prom-client';
 
 /** Answers with the metrics of a registry, and those of the process. */
-export function metricsRoute(registry: Registry): () => Promise<HttpAnswer> {
-  const read = withProcessMetrics(registry);
-  return async () => ({ status: 200, contentType: registry.contentType, body: await read() });
+export function metricsRoute(registry: MetricRegistry): () => Promise<HttpAnswer> {
+  const ofProcess = processMetrics({});
+  return async () => ({
+    status: 200,
+    contentType: metricsContentType,
+    body: `${registry.metrics()}\n${await ofProcess()}`,
+  });
 }
 
-/** Reads the metrics of the process alone. */
+/**
+ * Reads the metrics of the process alone. They begin with the first request, since measuring the event loop wakes an idle process a
+ * hundred times a second.
+ */
 export function processMetrics(labels: Readonly<Record<string, string>>): () => Promise<string> {
   const registry = new Registry();
   registry.setDefaultLabels(labels);
-  return withProcessMetrics(registry);
-}
-
-/** They begin with the first request, since measuring the event loop wakes an idle process a hundred times a second. */
-function withProcessMetrics(registry: Registry): () => Promise<string> {
-  let isComplete = false;
+  let isCollecting = false;
   return () => {
-    if (!isComplete) collectDefaultMetrics({ register: registry });
-    isComplete = true;
+    if (!isCollecting) collectDefaultMetrics({ register: registry });
+    isCollecting = true;
     return registry.metrics();
   };
 }

@@ -6,7 +6,7 @@ import { PoolElement, Registrar } from 'rserpool';
 import { serve } from 'rserpool/rpc';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ExitCode } from '../src/exit-code.ts';
-import { dispatcherMetrics } from '../src/sara/dispatcher-http.ts';
+import { dispatcherMetrics } from '../src/sara/dispatcher-metrics.ts';
 import { CliProcess, endAll, runCli, startRegistrar } from '@rserpool/testkit/cli-process';
 import { runHere } from './run-here.ts';
 import { idleDispatcher } from './idle-dispatcher.ts';
@@ -173,7 +173,7 @@ describe('a registrar, two elements and their users', () => {
       );
     const ofRegistrar = listOf(await (await fetch(`${registrar.http}/metrics`)).text());
     expect(ofRegistrar.length).toBeGreaterThan(30);
-    const ofDispatcher = listOf(await dispatcherMetrics(() => idleDispatcher).metrics());
+    const ofDispatcher = listOf(dispatcherMetrics(() => idleDispatcher).metrics());
     expect(ofDispatcher.length).toBeGreaterThan(5);
     const any = '127.0.0.1:0';
     const own = await Registrar.start({ asap: any, enrp: any }); // the shared one's events belong to other tests

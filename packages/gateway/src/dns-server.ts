@@ -37,7 +37,7 @@ export async function startDnsServer(zone: Zone, options: DnsServerOptions): Pro
     const visible = isOnThisMachine(client) ? zone : outward;
     const response = dnsResponse(visible, query, carrier, flow);
     if (response === undefined) return undefined;
-    metrics.responses.inc({ code: response.code });
+    metrics.responses.count(response.code);
     const { truncated } = response;
     if (truncated !== undefined) response.rotate?.();
     const protocol = carrier === 'tcp' ? 'tcp' : 'udp';

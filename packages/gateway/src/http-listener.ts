@@ -29,7 +29,7 @@ export async function listenHttp(
   });
   server.emit('listening'); // starts its timeouts, and its list of idle connections
   server.prependListener('request', (_, response) => {
-    response.on('finish', () => options.metrics.responses.inc({ code: response.statusCode }));
+    response.on('finish', () => options.metrics.responses.count(response.statusCode));
   });
   return {
     address: listener.address,

@@ -37,7 +37,7 @@ export function refused(
   reason: 'limit' | 'no-server' | 'proxy-header',
   text: string,
 ): void {
-  metrics.refusals.inc({ reason });
+  metrics.refusals.count(reason);
   log('warn', 'client refused', { text, reason });
 }
 
@@ -55,11 +55,11 @@ export async function listenStream(
       reset(socket);
       return;
     }
-    metrics.connections.inc();
-    metrics.open.set(sockets.add(socket).size);
+    metrics.connections++;
+    metrics.openConnections = sockets.add(socket).size;
     socket.on('close', () => {
       sockets.delete(socket);
-      metrics.open.set(sockets.size);
+      metrics.openConnections = sockets.size;
     });
     onConnection(socket);
   });

@@ -1,123 +1,126 @@
-import { Counter, Gauge, Histogram, Registry } from 'prom-client';
+import { Histogram, LabelCounter, MetricRegistry } from '@rserpool/pool/internal';
+import type { MetricLabels, Sample } from '@rserpool/pool/internal';
 import type { ServerUsage } from './engines/balancer.ts';
 import type { FollowedPool } from './pools/followed-pool.ts';
 
-const prefix = 'rserpool_gateway_';
 const latencySeconds = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
 
-/** The series of one server's answers. */
-interface AnswerSeries {
-  readonly labels: { readonly pool: string; readonly server: string };
-  readonly byStatus: Map<number, number>;
+interface ServerAnswers {
+  readonly statuses: LabelCounter<number>;
+  readonly latencies: Histogram;
+}
+
+/** What a scrape reads of one server. */
+interface MeasuredServer {
+  readonly labels: MetricLabels;
+  readonly usage: ServerUsage;
+  readonly isAvoided: boolean;
+  /** Undefined until its first answer. */
+  readonly answers: ServerAnswers | undefined;
 }
 
 /** What a proxy, DNS server or HTTP API counts. No label takes its values from clients. */
 export class GatewayMetrics {
-  readonly registry = new Registry();
-  readonly open = this.#gauge('open_connections', 'Open client connections and UDP flows');
-  readonly connections = this.#counter('connections_total', 'Accepted client connections and UDP flows');
-  readonly refusals = this.#counter('refusals_total', 'Clients that were turned away', ['reason']);
-  readonly responses = this.#counter('responses_total', 'HTTP and DNS responses', ['code']);
-  readonly retries = this.#counter('retries_total', 'Requests that were sent again');
+  readonly registry = new MetricRegistry('rserpool_gateway_');
+  openConnections = 0;
+  connections = 0;
+  retries = 0;
+  readonly refusals = new LabelCounter<string>('reason');
+  /** By HTTP status or DNS response code. */
+  readonly responses = new LabelCounter<number | string>('code');
   readonly #pools: readonly FollowedPool[];
   /** By the balancer's record of a server, which goes when the server has left and has no more clients. */
-  readonly #answers = new Map<ServerUsage, AnswerSeries>();
-  #latency: Histogram | undefined;
+  readonly #answers = new WeakMap<ServerUsage, ServerAnswers>();
+  #countsByServer = false;
 
   constructor(pools: readonly FollowedPool[]) {
     this.#pools = pools;
-    const byPool = (name: string, help: string, read: (pool: FollowedPool) => number) => ({
-      name: prefix + name,
-      help,
-      labelNames: ['pool'],
-      registers: [this.registry],
-      collect(this: Pick<Counter, 'reset'> & { inc(labels: { pool: string }, value: number): void }): void {
-        this.reset();
-        for (const pool of pools) this.inc({ pool: pool.name }, read(pool));
-      },
-    });
-    new Gauge(byPool('servers', 'Known servers', (pool) => pool.balancer.servers.length));
-    new Gauge(byPool('stale', '1 while no registrar answers', (pool) => Number(pool.isStale)));
-    new Counter(byPool('connect_failures_total', 'Failed connects', (pool) => pool.connectFailures));
+    const { registry } = this;
+    const ofPools = (read: (pool: FollowedPool) => number) => (): Sample[] =>
+      pools.map((pool) => [{ pool: pool.name }, read(pool)]);
+    registry.add(
+      'gauge',
+      'open_connections',
+      'Open client connections and UDP flows',
+      () => this.openConnections,
+    );
+    registry.add(
+      'counter',
+      'connections_total',
+      'Accepted client connections and UDP flows',
+      () => this.connections,
+    );
+    registry.add('counter', 'refusals_total', 'Clients that were turned away', this.refusals.samples);
+    registry.add('counter', 'responses_total', 'HTTP and DNS responses', this.responses.samples);
+    registry.add('counter', 'retries_total', 'Requests that were sent again', () => this.retries);
+    registry.add(
+      'gauge',
+      'servers',
+      'Known servers',
+      ofPools((pool) => pool.balancer.servers.length),
+    );
+    registry.add(
+      'gauge',
+      'stale',
+      '1 while no registrar answers',
+      ofPools((pool) => Number(pool.isStale)),
+    );
+    registry.add(
+      'counter',
+      'connect_failures_total',
+      'Failed connects',
+      ofPools((pool) => pool.connectFailures),
+    );
   }
 
   /** Adds the metrics by server. Only a proxy has them, since it alone sees the servers answer. */
   countByServer(): void {
-    if (this.#latency !== undefined) return;
-    const pools = this.#pools;
-    type Add = (value: number, labels?: object) => void;
-    type Read = (add: Add, usage: ServerUsage, isAvoided: boolean) => void;
-    const byServer = (name: string, help: string, more: readonly string[], read: Read) => ({
-      name: `${prefix}server_${name}`,
-      help,
-      labelNames: ['pool', 'server', ...more],
-      registers: [this.registry],
-      collect(this: Pick<Counter, 'reset'> & { inc(labels: object, value: number): void }): void {
-        this.reset();
-        for (const { name: pool, balancer } of pools) {
-          for (const [server, usage] of balancer.usages) {
-            const add: Add = (value, labels) => this.inc({ pool, server, ...labels }, value);
-            read(add, usage, balancer.isAvoided(server));
-          }
-        }
-      },
-    });
-    new Gauge(
-      byServer('active', 'Requests, connections or flows under way', [], (add, { active }) => add(active)),
+    if (this.#countsByServer) return;
+    this.#countsByServer = true;
+    const { registry } = this;
+    registry.add('gauge', 'server_active', 'Requests, connections or flows under way', () =>
+      this.#servers().map(({ labels, usage }) => [labels, usage.active]),
     );
-    new Gauge(
-      byServer('avoided', '1 while it is the last choice', [], (add, _, isAvoided) => add(Number(isAvoided))),
+    registry.add('gauge', 'server_avoided', '1 while it is the last choice', () =>
+      this.#servers().map(({ labels, isAvoided }) => [labels, Number(isAvoided)]),
     );
-    new Counter(
-      byServer('selections_total', 'Times it was selected', [], (add, { selections }) => add(selections)),
+    registry.add('counter', 'server_selections_total', 'Times it was selected', () =>
+      this.#servers().map(({ labels, usage }) => [labels, usage.selections]),
     );
-    new Counter(
-      byServer('failures_total', 'Failed connects and requests', ['reason'], (add, { failures }) =>
-        failures.forEach((count, reason) => add(count, { reason })),
+    registry.add('counter', 'server_failures_total', 'Failed connects and requests', () =>
+      this.#servers().flatMap(({ labels, usage }) =>
+        [...usage.failures].map(([reason, count]): Sample => [{ ...labels, reason }, count]),
       ),
     );
-    new Counter(
-      byServer('responses_total', 'Its HTTP responses', ['code'], (add, usage) =>
-        this.#answers.get(usage)?.byStatus.forEach((count, code) => add(count, { code })),
-      ),
+    registry.add('counter', 'server_responses_total', 'Its HTTP responses', () =>
+      this.#servers().flatMap(({ labels, answers }) => answers?.statuses.samples(labels) ?? []),
     );
-    this.#latency = new Histogram({
-      name: `${prefix}server_latency_seconds`,
-      help: 'Time until it begins to answer',
-      labelNames: ['pool', 'server'],
-      buckets: latencySeconds,
-      registers: [this.registry],
-      collect: () => this.#forgetGone(),
-    });
+    registry.add('histogram', 'server_latency_seconds', 'Time until it begins to answer', () =>
+      this.#servers().flatMap(({ labels, answers }) => answers?.latencies.samples(labels) ?? []),
+    );
   }
 
   /** A server has begun to answer. @param status of HTTP */
   answered(pool: FollowedPool, server: string, latencyMs: number, status?: number): void {
     const usage = pool.balancer.usages.get(server);
     if (usage === undefined) return;
-    let series = this.#answers.get(usage);
-    if (series === undefined) {
-      this.#forgetGone(); // also if nobody ever scrapes
-      series = { labels: { pool: pool.name, server }, byStatus: new Map() };
-      this.#answers.set(usage, series);
+    let answers = this.#answers.get(usage);
+    if (answers === undefined) {
+      answers = { statuses: new LabelCounter('code'), latencies: new Histogram(latencySeconds) };
+      this.#answers.set(usage, answers);
     }
-    this.#latency?.observe(series.labels, latencyMs / 1_000);
-    if (status !== undefined) series.byStatus.set(status, (series.byStatus.get(status) ?? 0) + 1);
+    answers.latencies.observe(latencyMs / 1_000);
+    if (status !== undefined) answers.statuses.count(status);
   }
 
-  #forgetGone(): void {
-    for (const [usage, { labels }] of this.#answers) {
-      if (this.#pools.some(({ balancer }) => balancer.usages.get(labels.server) === usage)) continue;
-      this.#answers.delete(usage);
-      this.#latency?.remove(labels);
-    }
-  }
-
-  #gauge(name: string, help: string): Gauge {
-    return new Gauge({ name: prefix + name, help, registers: [this.registry] });
-  }
-
-  #counter(name: string, help: string, labelNames: readonly string[] = []): Counter {
-    return new Counter({ name: prefix + name, help, labelNames, registers: [this.registry] });
+  #servers(): MeasuredServer[] {
+    return this.#pools.flatMap(({ name: pool, balancer }) =>
+      [...balancer.usages].map(([server, usage]) => ({
+        labels: { pool, server },
+        usage,
+        isAvoided: balancer.isAvoided(server),
+        answers: this.#answers.get(usage),
+      })),
+    );
   }
 }

@@ -97,7 +97,7 @@ test.each([{ 'Content-Length': 9 }, {}])(
     await until(() =>
       expect(entries()).toMatchObject([{ status: 200, outcome: 'server-timeout', responseBytes: 4 }]),
     );
-    expect(await options.metrics.registry.metrics()).toContain('reason="timeout"} 1');
+    expect(options.metrics.registry.metrics()).toContain('reason="timeout"} 1');
   },
 );
 
@@ -116,7 +116,7 @@ test('a client that stops reading or sending is cut off, and its server is not b
   await until(() =>
     expect(entries().map(({ outcome }) => outcome)).toEqual(['client-timeout', 'client-timeout']),
   );
-  expect(await options.metrics.registry.metrics()).not.toContain('server_failures_total{');
+  expect(options.metrics.registry.metrics()).not.toContain('server_failures_total{');
 });
 
 test('server-sent events and tunnels may be quiet, and so may a server that has the whole request', async () => {
@@ -194,7 +194,7 @@ test('a request under way outlasts the membership of its server, whose series th
   await until(() => expect(slow).toHaveBeenCalledTimes(2));
   await elements[0]?.deregister();
   await until(() => expect(pool.balancer.servers).toEqual([]));
-  const metrics = await options.metrics.registry.metrics();
+  const metrics = options.metrics.registry.metrics();
   for (const series of [
     'active{.*} 1',
     'selections_total{.*} 2',
@@ -204,5 +204,5 @@ test('a request under way outlasts the membership of its server, whose series th
     expect(metrics).toMatch(new RegExp(`^rserpool_gateway_server_${series}$`, 'm'));
   slow.mock.calls[1]?.[1].end('done');
   expect(await text(client)).toMatch(/done$/);
-  await until(async () => expect(await options.metrics.registry.metrics()).not.toContain('server="'));
+  await until(() => expect(options.metrics.registry.metrics()).not.toContain('server="'));
 });

@@ -31,7 +31,7 @@ test.each([0, 1, 4_000_000])('%i bytes and a half-close pass a dead server', asy
   const { port, options } = await proxyTo([await closedPort(), await echo()]);
   const sent = randomBytes(size);
   expect(sent.equals(await buffer(open(port).end(sent)))).toBe(true);
-  expect(await options.metrics.registry.metrics()).toContain('connect_failures_total{pool="Web"} 1');
+  expect(options.metrics.registry.metrics()).toContain('connect_failures_total{pool="Web"} 1');
 });
 
 test('a client can go on after its server has half closed', async () => {

@@ -53,7 +53,7 @@ test.skipIf(lacks(await missingIcmpErrors()))(
     dying.connect(dying.address().port, host);
     await once(dying, 'connect');
     const answer = ask(client, port, '2');
-    await until(async () => expect(await options.metrics.registry.metrics()).toContain('open_connections 0'));
+    await until(() => expect(options.metrics.registry.metrics()).toContain('open_connections 0'));
     client.send('3', port, host);
     expect(await answer).toBe('b3');
   },
@@ -63,8 +63,8 @@ test('flows are limited, and an idle one makes room', async () => {
   const { pool, options } = await poolOf([await named('a')], {}, 'udp');
   const port = await portOf(startUdpProxy(pool, { ...options, maxConnections: 1, timeoutMs: 100 }));
   for (const client of [await bound(), await bound()]) client.send('', port, host);
-  await until(async () =>
-    expect(await options.metrics.registry.metrics()).toMatch(/open_connections 0.*reason="limit"} 1/s),
+  await until(() =>
+    expect(options.metrics.registry.metrics()).toMatch(/open_connections 0.*reason="limit"} 1/s),
   );
 });
 

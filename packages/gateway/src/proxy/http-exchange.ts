@@ -240,7 +240,7 @@ export class HttpExchange {
 
   #repeat(): void {
     this.#abandon();
-    this.#options.metrics.retries.inc();
+    this.#options.metrics.retries++;
     this.#attempt();
   }
 

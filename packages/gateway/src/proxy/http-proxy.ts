@@ -74,7 +74,7 @@ export async function startHttpProxy(pool: FollowedPool, options: HttpProxyOptio
     const plain = forwardingOf(request, response);
     const onUpgrade: Forwarding['onUpgrade'] = (answer, socket, early) => {
       clients.delete(client); // the tunnel ends the connection of a login, after its last bytes
-      metrics.responses.inc({ code: 101 });
+      metrics.responses.count(101);
       tunnel(plain, answer, socket, early);
     };
     forward({
@@ -109,7 +109,7 @@ function report(
   const { status, text, request } = refusal;
   options.log('warn', 'request refused', { text, status, client });
   if (refusal.isUnderWay) return;
-  options.metrics.responses.inc({ code: status });
+  options.metrics.responses.count(status);
   const visit = new Visit(options, pool, 'http', client, request);
   visit.status = status;
   visit.end('refused');

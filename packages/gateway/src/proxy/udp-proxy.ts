@@ -31,11 +31,11 @@ export async function startUdpProxy(pool: FollowedPool, options: UdpProxyOptions
       onAnswer: (datagram) => client.answer(datagram),
       onClose: () => {
         flows.delete(key);
-        metrics.open.set(flows.size);
+        metrics.openConnections = flows.size;
       },
     });
-    metrics.connections.inc();
-    metrics.open.set(flows.set(key, flow).size);
+    metrics.connections++;
+    metrics.openConnections = flows.set(key, flow).size;
     return flow;
   };
   const listener = await listenUdp(options, (datagram, client) => {
@@ -138,7 +138,7 @@ class Flow {
       this.#pool.failed(server, error.message);
       this.#disconnect();
       if (this.#sole !== undefined && error.code === 'ECONNREFUSED' && attempt < maxAttempts) {
-        this.#options.metrics.retries.inc();
+        this.#options.metrics.retries++;
         this.#waiting.push(this.#sole);
         this.#connect(attempt + 1);
       } else this.close('server-failed'); // the client's next datagram opens a flow to another server

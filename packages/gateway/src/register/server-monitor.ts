@@ -1,8 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Log, Policy, PoolElement } from '@rserpool/pool';
-import { type PolicyReporter, statusWithoutSessions } from '@rserpool/pool/internal';
+import {
+  LabelCounter,
+  MetricRegistry,
+  type PolicyReporter,
+  statusWithoutSessions,
+} from '@rserpool/pool/internal';
 import { messageOf } from '@rserpool/runtime';
-import { Counter, Gauge, Registry } from 'prom-client';
 import { invalid } from '../gateway-error.ts';
 import type { LoadSource } from './load.ts';
 
@@ -29,35 +33,27 @@ const defaultLoadPolicy: Policy = { name: 'randomized-least-used', load: 0 };
 
 /** The health and load of a server that `register` stands for, with their logs and metrics. */
 export class ServerMonitor<Server = void> {
-  readonly registry = new Registry();
-  readonly #checks = new Counter({
-    name: 'rserpool_register_checks_total',
-    help: 'Health checks',
-    labelNames: ['result'],
-    registers: [this.registry],
-  });
-  readonly #load = new Gauge({
-    name: 'rserpool_register_load',
-    help: 'The last load, from 0 to 1',
-    registers: [this.registry],
-  });
-  readonly #registered = new Gauge<'pool'>({
-    name: 'rserpool_register_registered',
-    help: '1 while its registrar accepts its registration; 0 while it is rejected or has no registrar',
-    labelNames: ['pool'],
-    registers: [this.registry],
-    collect: () => {
-      if (this.#joined === undefined) return;
-      const { pool, element } = this.#joined;
-      this.#registered.set({ pool }, Number(element.isRegistered));
-    },
-  });
+  readonly registry = new MetricRegistry('rserpool_register_');
+  readonly #checks = new LabelCounter<'passed' | 'failed'>('result');
+  #load = 0;
   #joined: { readonly pool: string; readonly element: PoolElement } | undefined;
   readonly #options: ServerMonitorOptions<Server>;
   readonly #problems = new Map<string, string | undefined>();
 
   constructor(options: ServerMonitorOptions<Server>) {
     this.#options = options;
+    this.registry.add('counter', 'checks_total', 'Health checks', this.#checks.samples);
+    this.registry.add('gauge', 'load', 'The last load, from 0 to 1', () => this.#load);
+    this.registry.add(
+      'gauge',
+      'registered',
+      '1 while its registrar accepts its registration; 0 while it is rejected or has no registrar',
+      () => {
+        if (this.#joined === undefined) return [];
+        const { pool, element } = this.#joined;
+        return [[{ pool }, Number(element.isRegistered)]];
+      },
+    );
   }
 
   /** @returns true, or the cause of a failure, which becomes the reason of a sick server */
@@ -65,7 +61,7 @@ export class ServerMonitor<Server = void> {
     const problem = await this.#options
       .check(server)
       .then((works) => (works ? undefined : 'the server does not pass its check'), messageOf);
-    this.#checks.inc({ result: problem === undefined ? 'passed' : 'failed' });
+    this.#checks.count(problem === undefined ? 'passed' : 'failed');
     this.#note('check failed', problem);
     return problem ?? true;
   }
@@ -82,7 +78,7 @@ export class ServerMonitor<Server = void> {
       return 1; // a server that is too busy to tell must not look idle
     });
     this.#note('load unknown', problem);
-    this.#load.set(load);
+    this.#load = load;
     return { ...policy, load };
   }
 
@@ -113,7 +109,7 @@ export class ServerMonitor<Server = void> {
       return maxSessions;
     });
     this.#note('load unknown', problem);
-    this.#load.set(Math.min(1, sessions / maxSessions));
+    this.#load = Math.min(1, sessions / maxSessions);
     return reporter.report({ sessions, maxSessions, capacity });
   }
 

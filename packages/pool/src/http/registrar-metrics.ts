@@ -2,9 +2,9 @@ import { CauseCode, causeName, idText } from '@rserpool/wire';
 import type { RegistrarEvent, RegistrarStatistics } from '@rserpool/pool-engine';
 import type { Registrar } from '../registrar/registrar.ts';
 import { addCertificateMetrics, addClientCertificateMetric } from './certificate-metrics.ts';
+import { LabelCounter } from './label-counter.ts';
 import { MetricRegistry } from './metric-registry.ts';
 import { addPoolMetrics } from './pool-metrics.ts';
-import { ReasonCounts } from './reason-counts.ts';
 
 type RemovalReason = Extract<RegistrarEvent, { type: 'removed' }>['reason'];
 
@@ -42,7 +42,7 @@ function countCauses(registry: MetricRegistry, registrar: Registrar): void {
     for (const [code, count] of registrar.engine.statistics.rejections) counts.set(code, count);
     return [...counts].map(([code, count]) => [{ cause: causeName(code) }, count]);
   });
-  const removals = new ReasonCounts(removalReasons);
+  const removals = new LabelCounter('reason', removalReasons);
   registry.add('counter', 'removals_total', 'Servers that left the handlespace, by reason', removals.samples);
   registrar.observers.push((event) => {
     if (event.type === 'removed') removals.count(event.reason);

@@ -1,6 +1,6 @@
 import type { Host, StateRefusal } from '@rserpool/pool-engine';
+import { LabelCounter } from '../http/label-counter.ts';
 import type { MetricRegistry, Sample } from '../http/metric-registry.ts';
-import { ReasonCounts } from '../http/reason-counts.ts';
 
 /** Only RPC has 'unusable', if a constructor or `migrate` throws on the state, and 'journal', for the steps of a call. @internal */
 export type RefusedStateReason = StateRefusal | 'unusable' | 'journal';
@@ -22,7 +22,7 @@ export interface CommitBacklog {
 
 /** Counts what happens in the sessions of one server. @internal */
 export class SessionMetrics {
-  readonly refusedStates = new ReasonCounts(refusedStateReasons);
+  readonly refusedStates = new LabelCounter('reason', refusedStateReasons);
   commitCount = 0;
   exceptionCount = 0;
   readonly #host: Host;

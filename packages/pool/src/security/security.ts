@@ -3,7 +3,7 @@ import type { AccessRules } from '@rserpool/pool-engine';
 import { clearInterval, clearTimeout, setInterval, setTimeout } from '@rserpool/runtime';
 import { handshakeRefusals } from '@rserpool/transport';
 import type { TlsTransportOptions } from '@rserpool/transport';
-import { ReasonCounts } from '../http/reason-counts.ts';
+import { LabelCounter } from '../http/label-counter.ts';
 import type { Log } from '../log.ts';
 import type { TransportOptions } from '../network/transport-choice.ts';
 import { readSecrets } from './credential.ts';
@@ -28,7 +28,7 @@ export class Security extends EventEmitter<{
   readonly files: WatchedFiles<Secrets> | undefined;
   /** Of this component's certificate. */
   validity: Validity | undefined;
-  readonly refusedHandshakes = new ReasonCounts(handshakeRefusals);
+  readonly refusedHandshakes = new LabelCounter('reason', handshakeRefusals);
   readonly #givenTls: TlsTransportOptions | undefined;
   readonly #log: Log;
   readonly #warnings: NodeJS.Timeout | undefined;

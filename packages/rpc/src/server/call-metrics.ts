@@ -1,10 +1,10 @@
 import { callEndings, callFailures } from '@rserpool/rpc-engine';
 import type { CallEnding, CallMeter, CallScheduler } from '@rserpool/rpc-engine';
-import { numberText } from '@rserpool/pool/internal';
+import { Histogram, LabelCounter } from '@rserpool/pool/internal';
 import type { MetricRegistry, RefusedStateReason, Sample, SessionMetrics } from '@rserpool/pool/internal';
 import { RecentCalls } from './recent-calls.ts';
 
-const boundsSeconds = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, Infinity];
+const boundsSeconds = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 /** Clients choose the names that they call, so all that the server lacks share this label. */
 const unknownMethod = '(unknown)';
 /** A handler may make its codes of its input. Further ones of a method, and longer ones, share a label. */
@@ -20,9 +20,9 @@ class MethodCounts {
   unfinished = 0;
   recovered = 0;
   readonly errors: Map<string, number>;
-  readonly outcomes = new Map(callEndings.map((outcome) => [outcome, 0]));
-  readonly durations = new Histogram();
-  readonly waits = new Histogram();
+  readonly outcomes = new LabelCounter('outcome', callEndings);
+  readonly durations = new Histogram(boundsSeconds);
+  readonly waits = new Histogram(boundsSeconds);
 
   constructor(likeliestCode: string) {
     this.errors = new Map([[likeliestCode, 0]]);
@@ -61,7 +61,7 @@ export class CallMetrics implements CallMeter {
       'histogram',
       'call_duration_seconds',
       'From the arrival of a call to its answer or the end of its stream, by method',
-      () => [...this.#methods].flatMap(([method, counts]) => counts.durations.samples(method)),
+      () => [...this.#methods].flatMap(([method, counts]) => counts.durations.samples({ method })),
     );
     registry.add(
       'counter',
@@ -79,16 +79,13 @@ export class CallMetrics implements CallMeter {
       'counter',
       'call_outcomes_total',
       'Calls by method, and by how they ended for their caller',
-      () =>
-        [...all].flatMap(([method, { outcomes }]) =>
-          [...outcomes].map(([outcome, count]): Sample => [{ method, outcome }, count]),
-        ),
+      () => [...all].flatMap(([method, { outcomes }]) => outcomes.samples({ method })),
     );
     registry.add(
       'histogram',
       'call_wait_seconds',
       'How long callers waited until they had a result or gave up, by method; without streams and uploads',
-      () => [...this.#methods].flatMap(([method, { waits }]) => waits.samples(method)),
+      () => [...this.#methods].flatMap(([method, { waits }]) => waits.samples({ method })),
     );
     registry.add(
       'gauge',
@@ -124,13 +121,13 @@ export class CallMetrics implements CallMeter {
   }
 
   onAnswer(method: string, tookMs: number): void {
-    this.#countsOf(method).durations.add(tookMs);
+    this.#countsOf(method).durations.observe(tookMs / 1_000);
   }
 
   onOutcome(method: string, outcome: CallEnding, waitedMs: number | undefined): void {
     const { outcomes, waits } = this.#countsOf(method);
-    outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + 1);
-    if (waitedMs !== undefined) waits.add(waitedMs);
+    outcomes.count(outcome);
+    if (waitedMs !== undefined) waits.observe(waitedMs / 1_000);
     this.recent.onOutcome(outcome, waitedMs);
   }
 
@@ -159,27 +156,5 @@ export class CallMetrics implements CallMeter {
 
   #countsOf(method: string): MethodCounts {
     return this.#methods.get(method) ?? this.#unknown;
-  }
-}
-
-class Histogram {
-  /** Calls up to each bound, and above the one before. */
-  readonly #counts = boundsSeconds.map(() => 0);
-  #sumSeconds = 0;
-
-  add(tookMs: number): void {
-    const seconds = tookMs / 1_000;
-    const bucket = boundsSeconds.findIndex((bound) => seconds <= bound);
-    this.#counts[bucket] = (this.#counts[bucket] ?? 0) + 1;
-    this.#sumSeconds += seconds;
-  }
-
-  samples(method: string): Sample[] {
-    let count = 0;
-    const buckets = boundsSeconds.map((bound, index): Sample => {
-      count += this.#counts[index] ?? 0;
-      return [{ method, le: numberText(bound) }, count, '_bucket'];
-    });
-    return [...buckets, [{ method }, this.#sumSeconds, '_sum'], [{ method }, count, '_count']];
   }
 }

@@ -114,14 +114,14 @@ test('a copy of the library, as a reload makes one, shares the address', async (
   vi.resetModules();
   const copy = await import('../../../pool/src/http/probe-endpoint.ts');
   const { MetricRegistry } = await import('../../../pool/src/http/metric-registry.ts');
-  const registry = new MetricRegistry('copy_', () => ({}));
+  const registry = new MetricRegistry('copy_');
   registry.add('gauge', 'answer', 'From the copy', () => 42);
   const endpoint = await copy.openProbes({ probes }, silent, () => ({
     readiness: () => ({ isReady: true, text: 'serving' }),
     registry,
   }));
   onTestFinished(() => endpoint?.close());
-  expect(await get(probes, '/metrics')).toMatch(/rserpool_registrar_ready.*copy_answer{} 42/s);
+  expect(await get(probes, '/metrics')).toMatch(/rserpool_registrar_ready.*copy_answer 42/s);
 });
 
 test('a port in use is an error for the option, and a warning for the variable', async () => {
