@@ -1,6 +1,5 @@
 import { TransportError } from '@rserpool/pool-engine';
 import type { TransportErrorCode } from '@rserpool/pool-engine';
-import { messageOf } from '@rserpool/runtime';
 
 const codesOfSystemErrors: Readonly<Partial<Record<string, TransportErrorCode>>> = {
   EADDRINUSE: 'address-in-use',
@@ -13,6 +12,6 @@ const codesOfSystemErrors: Readonly<Partial<Record<string, TransportErrorCode>>>
 /** Converts an error of Node's sockets, which becomes the `cause`. @param action what has failed, for the message */
 export function transportErrorOf(action: string, cause: unknown): TransportError {
   const systemCode = cause instanceof Error && 'code' in cause ? String(cause.code) : '';
-  const text = messageOf(cause);
+  const text = cause instanceof Error ? cause.message : String(cause);
   return new TransportError(codesOfSystemErrors[systemCode] ?? 'failed', `${action}: ${text}`, { cause });
 }

@@ -6,7 +6,6 @@ import type {
   SharedPlaces,
   TransportPort,
 } from '@rserpool/pool-engine';
-import { messageOf } from '@rserpool/runtime';
 import { SctpEndpoint, SctpError, canonicalAddress, mobility } from '@rserpool/sctp/engine';
 import type { Hmac, MultipathMode, SctpExtension, SctpHost } from '@rserpool/sctp/engine';
 import type { IpAddress, MessageTransport } from '@rserpool/wire';
@@ -197,7 +196,7 @@ export class OwnSctpTransport implements TransportPort {
     try {
       return open();
     } catch (error) {
-      const text = messageOf(error);
+      const text = error instanceof Error ? error.message : String(error);
       const { addresses, port } = remote;
       this.#host.log('info', 'association down', {
         reason: 'unreachable',
