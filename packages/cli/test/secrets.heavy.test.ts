@@ -29,7 +29,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-function fileWith(content: string): string {
+function fileWith(content: string | Uint8Array): string {
   const path = join(mkdtempSync(join(folder, 'file-')), 'content');
   writeFileSync(path, content);
   return path;
@@ -84,6 +84,23 @@ test.each([hexKey, `${hexKey}:01`, `${hexKey}:01\n${hexKey}:02`, `1:${marker}`, 
   'the key file %j is not quoted',
   (content) => expectRejected(['serve', 'echo', '--cookie-keys', fileWith(content)], '--cookie-keys'),
 );
+
+test.each([
+  ['config', ['registrar']],
+  ['tls-ca', ['ping']],
+  ['tls-psk-file', ['registrar']],
+  ['cookie-keys', ['serve', 'echo']],
+  ['token-file', gateway],
+  ['sticky-key-file', ['proxy', 'web', '--listen', '127.0.0.1:0', '--mode', 'http', '--sticky', 'insert']],
+])('a file of --%s in another encoding is named, and not quoted', async (name, command) => {
+  const windows1252 = fileWith(Buffer.from(`scope: Köln-${password}`, 'latin1'));
+  await expectRejected(
+    [...command, `--${name}`, windows1252],
+    `${windows1252} is not valid UTF-8. Save it as UTF-8`,
+  );
+  const withoutMark = fileWith(Buffer.from(`1:${hexKey}`, 'utf16le'));
+  await expectRejected([...command, `--${name}`, withoutMark], `${withoutMark} has NUL bytes`);
+});
 
 test.each([
   [[...gateway, `--token=${password}`], "unknown option '--token=…'"],

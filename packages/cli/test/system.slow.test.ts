@@ -118,6 +118,15 @@ describe('a registrar, two elements and their users', () => {
     expect(code).toBe(ExitCode.ok);
   });
 
+  test('terminal: reads UTF-16 with any line ends, and rejects Latin-1', async () => {
+    const terminal = ['terminal', '--registrar', registrar.asap];
+    const { stdout } = await runCli(terminal, Buffer.from('\ufeffKöln\r\nBonn\rUlm', 'utf16le'));
+    expect(stdout).toBe('[0x00000011] Köln\n[0x00000011] Bonn\n[0x00000011] Ulm');
+    const rejected = await runCli(terminal, Buffer.from('Köln\n', 'latin1'));
+    expect(rejected.stderr).toContain('standard input is not valid UTF-8');
+    expect([rejected.code, rejected.stdout]).toEqual([ExitCode.failure, '']);
+  });
+
   test('dump: pools, elements, policies with their load, and home registrars', async () => {
     const ping = new CliProcess(['ping', '--registrar', registrar.asap, '--interval', '20ms', '--json']);
     await ping.event('answer');

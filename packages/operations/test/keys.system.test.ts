@@ -132,3 +132,12 @@ test.each<[string, (text: string) => string | Uint8Array]>([
   const path = keys.write('psk.txt', save('# keys\n a:00ff # the old one\n'));
   expect(readKeyFile('keys', path)).toEqual(new Map([['a', Buffer.of(0, 255)]]));
 });
+
+test('a credential that was saved as UTF-16 keeps its key, and a file that is no text is made anew', async () => {
+  await keys.update('a use *');
+  const [key, trusted] = [keys.read('a/tls.key'), keys.read('a/ca.crt')];
+  keys.write('a/tls.key', Buffer.from(`\ufeff${key}`, 'utf16le'));
+  keys.write('a/ca.crt', Buffer.of(0x80, 0));
+  await keys.update();
+  expect([keys.read('a/tls.key'), keys.read('a/ca.crt')]).toEqual([key, trusted]);
+});

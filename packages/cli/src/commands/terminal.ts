@@ -1,8 +1,8 @@
-import { createInterface } from 'node:readline';
 import { setTimeout } from 'node:timers/promises';
 import { PayloadProtocol } from '@rserpool/pool-engine';
 import { reportUserStatus } from '@rserpool/operations';
 import { PoolUser, type Session } from '@rserpool/pool';
+import { decodeTextStream, splitLines } from '@rserpool/runtime/text';
 import { echoPool } from '@rserpool/services';
 import { idText, printable } from '@rserpool/wire';
 import { ExitCode } from '../exit-code.ts';
@@ -91,12 +91,22 @@ function reportFailovers(session: Session, { output, log }: CommandContext, json
 }
 
 async function sendLines(conversation: Conversation): Promise<void> {
-  for await (const line of createInterface({ input: process.stdin })) {
+  for await (const line of inputLines()) {
     if (line === '') continue; // there are no empty messages
     conversation.sent++;
     conversation.lastAtMs = performance.now();
     await conversation.session.send(line);
   }
+}
+
+async function* inputLines(): AsyncGenerator<string, void> {
+  let unfinished = '';
+  for await (const part of decodeTextStream(process.stdin, 'standard input')) {
+    const lines = splitLines(unfinished + part);
+    unfinished = lines.pop() ?? '';
+    yield* lines;
+  }
+  yield unfinished;
 }
 
 async function receive(conversation: Conversation, { output }: CommandContext, json: boolean): Promise<void> {

@@ -4,6 +4,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { AccessRules } from '@rserpool/pool-engine';
 import { credentialFiles } from '@rserpool/pool';
+import { splitLines } from '@rserpool/runtime/text';
 import { certificatesIn } from '@rserpool/transport';
 import { type Authority, noteHolder, stateKeysOf, trustedText } from './authority.ts';
 import { textIn } from './key-files.ts';
@@ -47,7 +48,7 @@ export function deriveHoldersAndUnfinishedRun(
 function storedRules(folder: string, rules: AccessRules): AccessRules | undefined {
   for (const identity of rules.identities) {
     try {
-      return new AccessRules(textIn(join(folder, identity), credentialFiles.access) ?? '');
+      return new AccessRules(splitLines(textIn(join(folder, identity), credentialFiles.access) ?? ''));
     } catch {
       // A new identity has no copy yet.
     }

@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { readTextSync, TextEncodingError } from '@rserpool/runtime/text';
 
 /** By the name of the file; undefined for one that must not exist. */
 export type Texts = Readonly<Record<string, string | undefined>>;
@@ -9,14 +10,25 @@ export function draftOf(name: string): string {
   return `${name}.new`;
 }
 
+/** @returns undefined for a file that is missing, or so damaged that it is no text */
 export function textIn(folder: string, name: string): string | undefined {
   const path = join(folder, name);
-  return existsSync(path) ? readFileSync(path, 'utf8') : undefined;
+  try {
+    return existsSync(path) ? readTextSync(path) : undefined;
+  } catch (thrown) {
+    if (thrown instanceof TextEncodingError) return undefined;
+    throw thrown;
+  }
 }
 
-/** The names of the files that have other texts. */
+/** The names of the files that have other bytes than {@link writeFiles} would give them. */
 export function changesIn(folder: string, texts: Texts): readonly string[] {
-  return Object.keys(texts).filter((name) => texts[name] !== textIn(folder, name));
+  return Object.keys(texts).filter((name) => !hasContent(join(folder, name), texts[name]));
+}
+
+function hasContent(path: string, text: string | undefined): boolean {
+  if (text === undefined) return !existsSync(path);
+  return existsSync(path) && readFileSync(path).equals(Buffer.from(text));
 }
 
 /** Replaces each file at once, since processes may be reading them. The draft of the first file is there until all others are in place. */

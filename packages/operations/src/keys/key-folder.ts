@@ -1,8 +1,9 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AccessRules } from '@rserpool/pool-engine';
 import { ErrorCode, RSerPoolError, credentialFiles, readAccessFile, readTextFile } from '@rserpool/pool';
+import { readTextSync } from '@rserpool/runtime/text';
 import { OperationError } from '../operation-error.ts';
 import {
   type Authority,
@@ -211,8 +212,8 @@ operator    operate
 
 function validKeyIn(folder: string, identity: string, issuer: CertifiedKey): CertifiedKey | undefined {
   try {
-    const certificate = readFileSync(join(folder, credentialFiles.certificate), 'utf8');
-    const key = readFileSync(join(folder, credentialFiles.key), 'utf8');
+    const certificate = readTextSync(join(folder, credentialFiles.certificate));
+    const key = readTextSync(join(folder, credentialFiles.key));
     const parsed = new X509Certificate(certificate);
     const isValid =
       parsed.subject === `CN=${identity}` &&

@@ -34,8 +34,8 @@ export class AccessRules {
   readonly #named: Patterns = new Map();
 
   /** @throws SyntaxError that names the line */
-  constructor(text: string) {
-    for (const [index, line] of text.split(/\r\n?|\n/).entries()) {
+  constructor(lines: readonly string[]) {
+    for (const [index, line] of lines.entries()) {
       const problem = this.#add(wordsOf(line));
       // The line is not shown: it may be a secret, from a file that was named by mistake.
       if (problem !== undefined) throw new SyntaxError(`line ${index + 1}: expected ${problem}`);

@@ -2,7 +2,9 @@ import { poolHandle } from '@rserpool/wire';
 import { expect, test } from 'vitest';
 import { AccessRules } from '../../src/access/access-rules.ts';
 
-const rules = new AccessRules(`version 1
+const rulesOf = (text: string): AccessRules => new AccessRules(text.split('\n'));
+
+const rules = rulesOf(`version 1
 # a comment
 east registrar
   shop\tserve orders, carts-*  # indented, with a tab
@@ -34,7 +36,7 @@ test.each([
 test.each([
   ['# nothing\n', 'expected at least one rule'],
   ['version 2\na operate', 'line 1: expected version 1'],
-  ['a operate\rb server orders', 'line 2: expected IDENTITY registrar'],
+  ['a operate\nb server orders', 'line 2: expected IDENTITY registrar'],
   ['a serve', 'line 1: expected IDENTITY'],
   ['a: serve orders', 'line 1: expected IDENTITY'],
   ['a operate orders', 'line 1: expected IDENTITY'],
@@ -52,7 +54,7 @@ test.each([
   ['a use "my pool', 'double quotes'],
   ['a use “my pool”', 'double quotes'],
 ])('%j is refused', (text, message) => {
-  expect(() => new AccessRules(text)).toThrow(message);
+  expect(() => rulesOf(text)).toThrow(message);
 });
 
 test.each([
@@ -75,14 +77,12 @@ test.each([
   ],
   ['spiffe://td/*', ['spiffe://td/a'], ['spiffe://td/', 'spiffe://td/a/b', 'spiffe://td.evil/a']],
 ])('match %s admits %j, but not %j', (pattern, admitted, others) => {
-  const matching = new AccessRules(`match ${pattern} operate`);
+  const matching = rulesOf(`match ${pattern} operate`);
   expect([...admitted, ...others].filter((name) => matching.allows(name, 'operate'))).toEqual(admitted);
 });
 
 test('an identity gets the rules of its name and of all patterns that fit', () => {
-  const all = new AccessRules(
-    'match *.svc serve a\nweb.svc serve b\nmatch web.* serve c\nmatch *.svc serve d',
-  );
+  const all = rulesOf('match *.svc serve a\nweb.svc serve b\nmatch web.* serve c\nmatch *.svc serve d');
   expect([all.servedBy('web.svc'), all.servedBy('db.svc')]).toEqual([
     ['b', 'a', 'd', 'c'],
     ['a', 'd'],
@@ -91,7 +91,7 @@ test('an identity gets the rules of its name and of all patterns that fit', () =
 });
 
 test("without 'match' a * is part of a name, and 'match' can be a name", () => {
-  const literal = new AccessRules('*.example.org operate\nmatch use *');
+  const literal = rulesOf('*.example.org operate\nmatch use *');
   expect(literal.allows('*.example.org', 'operate')).toBe(true);
   expect(literal.denial('a.example.org', 'operate')).toContain("a pattern needs 'match' before it");
   expect(literal.allows('match', 'use', poolHandle('orders'))).toBe(true);
@@ -110,11 +110,11 @@ test.each([
   ['match *.shop.svc', 'DNS:web.shop.svc', false],
 ])('%s admits the alternative name %s: %s', (start, name, isAllowed) => {
   const peer = { identity: 'web', names: ['DNS:first', name] };
-  expect(new AccessRules(`${start} use orders`).allows(peer, 'use')).toBe(isAllowed);
+  expect(rulesOf(`${start} use orders`).allows(peer, 'use')).toBe(isAllowed);
 });
 
 test("identities may be called 'dns' and 'uri'", () => {
-  const old = new AccessRules('dns use registrar\ndns operate\nuri serve use orders');
+  const old = rulesOf('dns use registrar\ndns operate\nuri serve use orders');
   expect([old.identities, old.judgesNames]).toEqual([['dns', 'uri'], false]);
 });
 
@@ -126,5 +126,5 @@ test.each([
   'dns *',
   'dns *.*',
 ])('%s is refused', (start) => {
-  expect(() => new AccessRules(`${start} use orders`)).toThrow('line 1: expected');
+  expect(() => rulesOf(`${start} use orders`)).toThrow('line 1: expected');
 });

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { AccessRules } from '@rserpool/pool-engine';
+import { splitLines } from '@rserpool/runtime/text';
 import type { TlsTransportOptions } from '@rserpool/transport';
 import { credentialFiles, credentialStateKey } from './credential-files.ts';
 import { readTextFile, wrongFile } from './text-file.ts';
@@ -69,9 +70,8 @@ export function readSecrets(options: SecurityOptions, read: ReadFile): Secrets {
 /** @throws RSerPoolError invalid-argument @internal */
 export function readAccessFile(path: string, read = readTextFile): AccessRules {
   const text = read('access', path);
-  if (/^[^#\n]*\ufffd/m.test(text)) throw wrongFile('access', `${path}: expected UTF-8 or UTF-16`);
   try {
-    return new AccessRules(text);
+    return new AccessRules(splitLines(text));
   } catch (cause) {
     throw wrongFile('access', path, cause);
   }

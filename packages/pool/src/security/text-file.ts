@@ -1,4 +1,5 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
+import { decodeText, splitLines, TextEncodingError } from '@rserpool/runtime/text';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { describeText, looksSecret } from '../options/describe-value.ts';
 
@@ -16,13 +17,14 @@ const minSecretLength = 16;
 /** A pipe can be read only once, but each component of a process reads its options. */
 const textsOfPipes = new Map<string, string>();
 
-/** Reads text as editors and shells save it: UTF-8 or UTF-16, with any line ends. @internal */
+/** Reads a text file that an option names. All its line ends become LF. @internal */
 export const readTextFile: ReadFile = (option, path) => {
   try {
-    const text = textsOfPipes.get(path) ?? decodeText(readFileSync(path));
+    const text = textsOfPipes.get(path) ?? textOfFile(readFileSync(path), path);
     if (!statSync(path).isFile()) textsOfPipes.set(path, text);
     return text;
   } catch (cause) {
+    if (cause instanceof TextEncodingError) throw wrongFile(option, cause.message);
     if (looksLikePath(path)) throw wrongFile(option, `expected a readable file, got '${path}'`, cause);
     // The cause is dropped, because it quotes the path.
     const { code = 'unreadable' } = cause as NodeJS.ErrnoException;
@@ -41,12 +43,12 @@ export function looksLikePath(text: string): boolean {
   return (hasFolderOrExtension || text.length < minSecretLength) && !looksSecret(text);
 }
 
-export function decodeText(bytes: Uint8Array): string {
-  const [first, second] = bytes;
-  const isLittleEndian = first === 0xff || (first !== 0 && second === 0);
-  const isBigEndian = first === 0xfe || first === 0;
-  const encoding = isLittleEndian ? 'utf-16le' : isBigEndian ? 'utf-16be' : 'utf-8';
-  return new TextDecoder(encoding).decode(bytes).replaceAll(/\r\n?/g, '\n');
+/**
+ * The text of a file, with LF at each line end. A secret of several lines is thus the same on every system.
+ * @throws TextEncodingError
+ */
+export function textOfFile(bytes: Uint8Array, path: string): string {
+  return splitLines(decodeText(bytes, path)).join('\n');
 }
 
 /** Describes the format in `--help` and in error messages. @internal */
@@ -65,7 +67,7 @@ export function readKeyFile(
   read = readTextFile,
 ): ReadonlyMap<string, Uint8Array> {
   const keys = new Map<string, Uint8Array>();
-  for (const [index, line] of read(option, path).split('\n').entries()) {
+  for (const [index, line] of splitLines(read(option, path)).entries()) {
     if (/^\s*(#|$)/.test(line)) continue;
     const [, written = '', hex = ''] = /^([^:]+):\s*((?:[\da-f]{2})+)\s*(?:#.*)?$/i.exec(line) ?? [];
     const name = written.trim();

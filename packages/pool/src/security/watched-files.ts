@@ -1,14 +1,14 @@
 import { readFile, stat } from 'node:fs/promises';
 import { clearInterval, messageOf, setInterval, sleep } from '@rserpool/runtime';
 import type { Log } from '../log.ts';
-import { decodeText, readTextFile } from './text-file.ts';
+import { readTextFile, textOfFile } from './text-file.ts';
 import type { ReadFile } from './text-file.ts';
 
 const lookIntervalMs = 1_000;
 /** Files must stay the same for this long, so that one that is half written is not used. */
 const settleMs = 100;
 
-/** By path; undefined for a file that cannot be read. */
+/** By path; undefined for a file that cannot be read or decoded. */
 type Texts = Map<string, string | undefined>;
 
 const toldOfHangUps = new Set<() => void>();
@@ -25,8 +25,6 @@ function onHangUp(): void {
 export class WatchedFiles<Value> {
   /** The last good one. */
   value: Value;
-  /** The files have changed and cannot be used. */
-  isBroken = false;
   /** Called after the value has changed. */
   onChange: (() => void) | undefined;
   readonly #load: (read: ReadFile, before?: Value) => Value;
@@ -34,6 +32,8 @@ export class WatchedFiles<Value> {
   readonly #timer: NodeJS.Timeout;
   #texts: Texts = new Map();
   #phase: 'resting' | 'looking' | 'closed' = 'resting';
+  /** Why the last reload has failed; undefined if it has not. */
+  #problem: string | undefined;
 
   /** @param load must read the same paths each time. What it throws now, the constructor throws; later it is logged */
   constructor(load: (read: ReadFile, before?: Value) => Value, log: Log) {
@@ -41,6 +41,11 @@ export class WatchedFiles<Value> {
     this.#log = log;
     this.value = load(this.#read);
     this.#timer = setInterval(this.#lookNow, lookIntervalMs).unref();
+  }
+
+  /** The files have changed and cannot be used. */
+  get isBroken(): boolean {
+    return this.#problem !== undefined;
   }
 
   /** From now on SIGHUP has the files read at once, instead of ending the process. */
@@ -84,12 +89,14 @@ export class WatchedFiles<Value> {
     try {
       this.value = this.#load(this.#read, this.value);
     } catch (thrown) {
-      this.isBroken = true;
-      const text = `${messageOf(thrown)}; the last good files stay in use`;
-      if (files.length > 0) this.#log('error', 'files not reloaded', { text });
+      const problem = messageOf(thrown);
+      // A missing file that returns in a wrong encoding still has no text, so only the problem changes.
+      if (files.length > 0 || problem !== this.#problem)
+        this.#log('error', 'files not reloaded', { text: `${problem}; the last good files stay in use` });
+      this.#problem = problem;
       return;
     }
-    this.isBroken = false;
+    this.#problem = undefined;
     this.#log('info', 'files reloaded', { files });
     this.onChange?.();
   }
@@ -100,7 +107,7 @@ async function readAgain(before: Texts): Promise<Texts> {
   for (const [path, text] of before) {
     try {
       // A pipe, as in `--tls-key <(decrypt key)`, can be read only once.
-      texts.set(path, (await stat(path)).isFile() ? decodeText(await readFile(path)) : text);
+      texts.set(path, (await stat(path)).isFile() ? textOfFile(await readFile(path), path) : text);
     } catch {
       texts.set(path, undefined); // loading reports why
     }
