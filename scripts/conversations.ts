@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { readTextSync, splitLines } from '@rserpool/runtime/text';
 import { keptTrace, parseConversation, runConversation } from '@rserpool/virtual-network';
 import type { Conversation, ConversationResult } from '@rserpool/virtual-network';
 import { readOptions } from './command-line.ts';
@@ -26,7 +27,7 @@ const stray = files.filter((file) => file.endsWith('.trace') && !files.includes(
 let problems = 0;
 
 for (const world of worlds) {
-  const [conversation, result] = run(readFileSync(join(folder, world), 'utf8'), world);
+  const [conversation, result] = run(readTextSync(join(folder, world)), world);
   keep(join(folder, `${basename(world, '.world')}.trace`), keptTrace(conversation, result));
 }
 for (const trace of stray) {
@@ -37,7 +38,7 @@ console.log(`${worlds.length} conversations${problems === 0 ? ', all hold' : `, 
 if (problems > 0) process.exitCode = 1;
 
 function run(text: string, name: string): [Conversation, ConversationResult] {
-  const conversation = parseConversation(text, name);
+  const conversation = parseConversation(splitLines(text), name);
   const result = runConversation(conversation);
   for (const { line, text: step, found } of result.failures) {
     complain(`${name}:${line}: does not hold: ${step}: ${found}`);

@@ -5,6 +5,7 @@ import { SealedCookies } from '@rserpool/pool-engine';
 import { lacks, missingLinux } from '@rserpool/testkit/needs';
 import type { Release } from '@rserpool/testkit/releases';
 import { poolHandle, textBytes } from '@rserpool/wire';
+import { splitLines } from '@rserpool/runtime/text';
 import { parseConversation, runConversation } from '@rserpool/virtual-network';
 import { nodeCookieCrypto } from 'rserpool';
 import { afterEach, describe, expect, test } from 'vitest';
@@ -69,11 +70,12 @@ test.each([
 ] as const)('the scenario files of %s are understood', (release, count) => {
   const files = Object.entries(textsIn(release, 'scenarios.json'));
   expect(files).toHaveLength(count);
-  for (const [name, text] of files) expect(parseConversation(text, name).steps, name).not.toEqual([]);
+  for (const [name, text] of files)
+    expect(parseConversation(splitLines(text), name).steps, name).not.toEqual([]);
 });
 
 test.each(Object.entries(textsIn('61c7fb14', 'scenarios.json')))('%s of 61c7fb14 holds', (name, text) => {
-  expect(runConversation(parseConversation(text, name)).failures).toEqual([]);
+  expect(runConversation(parseConversation(splitLines(text), name)).failures).toEqual([]);
 });
 
 const onLinux = describe.skipIf(lacks(missingLinux('env --chdir')));

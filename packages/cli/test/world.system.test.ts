@@ -28,7 +28,7 @@ within 1 s: e1 is registered at r1
 within 100 ms: r2 has EchoPool/e1 home r1
 `;
 
-function file(name: string, text: string): string {
+function file(name: string, text: string | Uint8Array): string {
   const path = join(folder, name);
   writeFileSync(path, text);
   return path;
@@ -66,6 +66,40 @@ describe('rserpool world, as docs/reference/scenario-files.md shows it', () => {
     expect(stdout).toBe('');
     expect(code).toBe(ExitCode.usage);
   });
+});
+
+test.each([
+  ['CR line ends', first.replaceAll('\n', '\r')],
+  ['a byte order mark', `\ufeff${first}`],
+  ['UTF-16 and CRLF', Buffer.from(`\ufeff${first.replaceAll('\n', '\r\n')}`, 'utf16le')],
+])('a file with %s is read whole', async (_, content) => {
+  const { code, stdout } = await runHere(['world', file('saved.world', content)]);
+  expect(stdout).toMatch(/^An element registers: all 2 conditions hold/);
+  expect(code).toBe(ExitCode.ok);
+});
+
+test('a file in Latin-1 is rejected', async () => {
+  const path = file('latin.world', Buffer.from(`${first}about Köln`, 'latin1'));
+  expect(await runHere(['world', path])).toEqual({
+    code: ExitCode.usage,
+    stdout: '',
+    stderr: `rserpool: ${path} is not valid UTF-8. Save it as UTF-8`,
+  });
+});
+
+test('a file without a condition gives its trace and capture, but never passes', async () => {
+  const path = file('unchecked.world', `${first.replaceAll(/^within.*\n/gm, '')}at 1 s: end`);
+  const capture = join(folder, 'unchecked.pcapng');
+  const { code, stdout, stderr } = await runHere(['world', path, '--trace', '--capture', capture]);
+  expect(stdout).toContain('e1 > r1 asap registration');
+  expect(stdout).not.toContain('conditions hold');
+  expect([...decodeCapture(readFileSync(capture))].map(({ type }) => type)).toContain('registration');
+  expect(stderr).toContain(`${path}: the scenario has no condition, so nothing was checked`);
+  expect(code).toBe(ExitCode.usage);
+
+  const json = await runHere(['world', path, '--json']);
+  expect(JSON.parse(json.stdout)).toMatchObject({ held: false, conditions: 0 });
+  expect(json.code).toBe(ExitCode.usage);
 });
 
 test('--json, --seed and --fidelity; standard input', async () => {

@@ -20,10 +20,10 @@ test('bundled for a browser, a world runs as in Node, with nothing of Node in it
     write: false,
     logLevel: 'silent',
   });
-  const text = readFileSync(file, 'utf8');
+  const lines = readFileSync(file, 'utf8').split('\n');
   const trace: unknown = runInNewContext(
-    `${outputFiles[0]?.text ?? ''}; world.runConversation(world.parseConversation(text, 'file')).trace.join('\\n')`,
-    { text, TextEncoder, TextDecoder }, // browsers have these beside the language
+    `${outputFiles[0]?.text ?? ''}; world.runConversation(world.parseConversation(lines, 'file')).trace.join('\\n')`,
+    { lines, TextEncoder, TextDecoder }, // browsers have these beside the language
   );
-  expect(trace).toBe(runConversation(parseConversation(text, 'file')).trace.join('\n'));
+  expect(trace).toBe(runConversation(parseConversation(lines, 'file')).trace.join('\n'));
 });

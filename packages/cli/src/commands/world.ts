@@ -1,7 +1,8 @@
-import { readFile, writeFile } from 'node:fs/promises';
-import { text as readText } from 'node:stream/consumers';
+import { writeFile } from 'node:fs/promises';
+import { buffer } from 'node:stream/consumers';
 import { CaptureWriter } from '@rserpool/capture';
 import { messageOf } from '@rserpool/runtime';
+import { decodeText, readText, splitLines, TextEncodingError } from '@rserpool/runtime/text';
 import {
   ConversationFileError,
   ConversationRunError,
@@ -43,7 +44,7 @@ export const worldCommand = defineCommand({
   notes: [
     'Fidelity: typed passes messages as objects, which is fast; rfc and rsplib encode every message.',
     'The same file, seed and fidelity give the same run on every machine.',
-    'The exit code is 0 if all expectations hold, 1 if one fails, and 2 if the file is wrong.',
+    'The exit code is 0 if all expectations hold, 1 if one fails, and 2 if the file is wrong or has none.',
   ],
   async run({ output }, { seed, trace, fidelity, capture, json }, [file = '-']) {
     const conversation = parse(await readConversation(file), file);
@@ -59,14 +60,21 @@ export const worldCommand = defineCommand({
       ...(fidelity === undefined ? {} : { fidelity }),
     });
     if (capture !== undefined) await writeFile(capture, packets.file());
-    const held = result.failures.length === 0;
+    const hasConditions = result.conditions > 0;
+    const held = hasConditions && result.failures.length === 0;
     if (json) {
       const { trace: lines, ...rest } = result;
       output.json({ file, title: conversation.title, held, ...rest, ...(trace ? { trace: lines } : {}) });
     } else {
       if (trace) for (const line of result.trace) output.line(line);
-      printResult(output, conversation, result);
+      if (hasConditions) printResult(output, conversation, result);
     }
+    // This comes after the run, so that a file without conditions still gives its trace and its capture.
+    if (!hasConditions)
+      throw new CommandError(
+        ExitCode.usage,
+        `${file}: the scenario has no condition, so nothing was checked. Add one, such as 'within 5 s: views agree'`,
+      );
     return held ? ExitCode.ok : ExitCode.failure;
   },
 });
@@ -81,8 +89,9 @@ function recording({ fidelity }: Conversation, packets: CaptureWriter): Conversa
 
 async function readConversation(file: string): Promise<string> {
   try {
-    return file === '-' ? await readText(process.stdin) : await readFile(file, 'utf8');
+    return file === '-' ? decodeText(await buffer(process.stdin), 'standard input') : await readText(file);
   } catch (cause) {
+    if (cause instanceof TextEncodingError) throw new CommandError(ExitCode.usage, cause.message, { cause });
     const reason = messageOf(cause);
     throw new CommandError(ExitCode.usage, `cannot read ${file}: ${reason}`, { cause });
   }
@@ -90,7 +99,7 @@ async function readConversation(file: string): Promise<string> {
 
 function parse(text: string, file: string): Conversation {
   try {
-    return parseConversation(text, file);
+    return parseConversation(splitLines(text), file);
   } catch (cause) {
     if (!(cause instanceof ConversationFileError)) throw cause;
     throw new CommandError(ExitCode.usage, cause.message, { cause });

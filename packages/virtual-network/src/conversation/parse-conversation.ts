@@ -39,12 +39,12 @@ const reserved = new Set(['views', 'not', 'none', 'but', 'as', 'by', 'to', 'on',
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 
 /**
- * Reads a conversation file.
+ * Reads the lines of a conversation file.
  * @param file its name, for messages
  * @throws ConversationFileError with every line that is wrong
  */
-export function parseConversation(text: string, file: string): Conversation {
-  return new ConversationParser(text, file).parse();
+export function parseConversation(lines: readonly string[], file: string): Conversation {
+  return new ConversationParser(lines, file).parse();
 }
 
 class ConversationParser {
@@ -77,8 +77,8 @@ class ConversationParser {
     connectTimeoutMs: undefined,
   };
 
-  constructor(text: string, file: string) {
-    this.#lines = text.split(/\r?\n/);
+  constructor(lines: readonly string[], file: string) {
+    this.#lines = lines;
     this.#file = file;
   }
 

@@ -1,11 +1,9 @@
 import { expect, test } from 'vitest';
-import { keptTrace, parseConversation, runConversation } from '../../src/index.ts';
+import { keptTrace, runConversation } from '../../src/index.ts';
+import { parseText } from './parse-text.ts';
 
 function run(...lines: string[]) {
-  const conversation = parseConversation(
-    ['title Commits', 'registrar r1', ...lines].join('\n'),
-    'test.world',
-  );
+  const conversation = parseText(['title Commits', 'registrar r1', ...lines].join('\n'), 'test.world');
   const result = runConversation(conversation);
   return { failures: result.failures, trace: keptTrace(conversation, result) };
 }

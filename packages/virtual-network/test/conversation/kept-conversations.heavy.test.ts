@@ -1,7 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { keptTrace, parseConversation, runConversation } from '../../src/index.ts';
+import { keptTrace, runConversation } from '../../src/index.ts';
+import { parseText } from './parse-text.ts';
 
 const folder = fileURLToPath(new URL('../../conversations/', import.meta.url));
 const names = readdirSync(folder)
@@ -11,7 +12,7 @@ const names = readdirSync(folder)
 const longestTrace = 120; // lines: what a person reads
 
 describe.each(names)('%s', (name) => {
-  const conversation = parseConversation(readFileSync(`${folder}${name}.world`, 'utf8'), `${name}.world`);
+  const conversation = parseText(readFileSync(`${folder}${name}.world`, 'utf8'), `${name}.world`);
 
   test('holds, and goes as it is kept, byte for byte', () => {
     const result = runConversation(conversation);
@@ -31,7 +32,7 @@ describe.each(names)('%s', (name) => {
 test('there are at least 30, each with a title and what it refers to', () => {
   expect(names.length).toBeGreaterThanOrEqual(30);
   for (const name of names) {
-    const { title, references } = parseConversation(readFileSync(`${folder}${name}.world`, 'utf8'), name);
+    const { title, references } = parseText(readFileSync(`${folder}${name}.world`, 'utf8'), name);
     expect(title, name).not.toBe('');
     expect(references, name).not.toEqual([]);
   }

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { ConversationFileError, parseConversation } from '../../src/index.ts';
+import { ConversationFileError } from '../../src/index.ts';
+import { parseText } from './parse-text.ts';
 
 const head = `title Test
 registrar r1
@@ -13,7 +14,7 @@ client c1
 
 function errorsOf(lines: string): string {
   try {
-    parseConversation(head + lines, 'test.world');
+    parseText(head + lines, 'test.world');
     return 'none';
   } catch (error) {
     if (error instanceof ConversationFileError) return error.message;
@@ -26,7 +27,7 @@ const first = head.split('\n').length;
 
 describe('what a file says', () => {
   test('components with their options, in the words of the engines', () => {
-    const { components } = parseConversation(head, 'test.world');
+    const { components } = parseText(head, 'test.world');
     expect(components.get('r1')).toMatchObject({ options: { registrarId: 1, peers: ['r2', 'p5'] } });
     expect(components.get('r2')).toMatchObject({
       options: {
@@ -56,7 +57,7 @@ describe('what a file says', () => {
   });
 
   test('seed, fidelity, hosts, links, and what the trace shows', () => {
-    const conversation = parseConversation(
+    const conversation = parseText(
       `${head}seed 12\nfidelity rsplib\nreference RFC 5352 section 3.1\nhost r1: 10.0.0.1 10.0.1.1
 links delay 1 ms to 3 ms, loss 10 %\nlink r1 - r2: delay 200 ms, bandwidth 1000\nfailure-detection 2 s
 hide keep-alive, presence\nshow transports, connections\ntrace from 2 s # from here`,
@@ -83,7 +84,7 @@ hide keep-alive, presence\nshow transports, connections\ntrace from 2 s # from h
   });
 
   test('steps, and components that start later', () => {
-    const { steps, later } = parseConversation(
+    const { steps, later } = parseText(
       `${head}at 1 s: start e2\nwithin 2 s: views agree\nfor 1 min: not r1 lacks EchoPool/e1\nafter 10 ms: kill r1 r2\nnever: r1 told takeover with byId r1, elements 2\nat 2 min: u1 answered at least 3`,
       'test.world',
     );
@@ -150,7 +151,7 @@ describe('a wrong line: where, what was expected, what is there, and what was pr
   });
 
   test('a file without a title', () => {
-    expect(() => parseConversation('registrar r1', 'no.world')).toThrow(
+    expect(() => parseText('registrar r1', 'no.world')).toThrow(
       'no.world:1:1: expected a line that begins with title, got none',
     );
   });

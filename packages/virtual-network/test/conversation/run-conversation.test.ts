@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { ConversationRunError, keptTrace, parseConversation, runConversation } from '../../src/index.ts';
+import { ConversationRunError, keptTrace, runConversation } from '../../src/index.ts';
+import { parseText } from './parse-text.ts';
 import type { ConversationResult } from '../../src/index.ts';
 
 const head = `title Test
@@ -15,7 +16,7 @@ user u1: registrars r2
 const first = head.split('\n').length;
 
 function run(lines: string, options = {}): ConversationResult {
-  return runConversation(parseConversation(head + lines, 'test.world'), options);
+  return runConversation(parseText(head + lines, 'test.world'), options);
 }
 
 describe('a false condition is reported with its line and what was found instead', () => {
@@ -101,7 +102,7 @@ after 1 s: r1 told peer-up with registrarId r2(9)`,
 
 describe('a run is determined by its file, seed and fidelity', () => {
   const path = new URL('../../conversations/rfc5352-3.8-cookie.world', import.meta.url);
-  const conversation = parseConversation(readFileSync(fileURLToPath(path), 'utf8'), 'cookie.world');
+  const conversation = parseText(readFileSync(fileURLToPath(path), 'utf8'), 'cookie.world');
 
   test.each(['typed', 'rfc', 'rsplib'] as const)('%s', (fidelity) => {
     const [once, again] = [1, 2].map(() => runConversation(conversation, { fidelity, seed: 7 }));
@@ -111,24 +112,21 @@ describe('a run is determined by its file, seed and fidelity', () => {
   test('another seed is another run', () => {
     const text = head.replace('links delay 2 ms', 'links delay 1 ms to 9 ms');
     const traces = [1, 2].map((seed) =>
-      runConversation(parseConversation(`${text}at 5 s: end`, 'test.world'), { seed }).trace.join('\n'),
+      runConversation(parseText(`${text}at 5 s: end`, 'test.world'), { seed }).trace.join('\n'),
     );
     expect(traces[0]).not.toBe(traces[1]);
   });
 });
 
 test('bytes need the fidelity that has any', () => {
-  const conversation = parseConversation(
-    `${head}client c1\nat 1 s: send c1 to r1: bytes asap 0f000004`,
-    'b.world',
-  );
+  const conversation = parseText(`${head}client c1\nat 1 s: send c1 to r1: bytes asap 0f000004`, 'b.world');
   expect(() => runConversation(conversation)).toThrow(ConversationRunError);
   expect(() => runConversation(conversation)).toThrow(`b.world:${first + 1}: bytes can only be sent with`);
   expect(runConversation(conversation, { fidelity: 'rfc' }).failures).toEqual([]);
 });
 
 test('the trace has a line for each message, event and step, and leaves out what is hidden', () => {
-  const conversation = parseConversation(
+  const conversation = parseText(
     `${head}trace from 2 s\nhide list-request, list-response\nat 2 s: stop e1\nwithin 1 s: views agree on 0 elements`,
     'test.world',
   );

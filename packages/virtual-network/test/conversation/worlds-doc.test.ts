@@ -6,7 +6,8 @@ import { headWords } from '../../src/conversation/parse-conversation.ts';
 import { stepWords } from '../../src/conversation/read-step.ts';
 import { registrarVerbs } from '../../src/conversation/registrar-conditions.ts';
 import { userVerbs } from '../../src/conversation/user-conditions.ts';
-import { parseConversation, runConversation } from '../../src/index.ts';
+import { runConversation } from '../../src/index.ts';
+import { parseText } from './parse-text.ts';
 
 const page = readFileSync(
   fileURLToPath(new URL('../../../../docs/reference/scenario-files.md', import.meta.url)),
@@ -16,7 +17,7 @@ const language = readFileSync(new URL('../../conversations/README.md', import.me
 const worlds = Array.from(page.matchAll(/```world\n([^`]*)```/g), ([, text = '']) => text);
 
 test.each(worlds)('world %# of docs/reference/scenario-files.md holds', (text) => {
-  expect(runConversation(parseConversation(text, 'scenario-files.md')).failures).toEqual([]);
+  expect(runConversation(parseText(text, 'scenario-files.md')).failures).toEqual([]);
 });
 
 test('conversations/README.md names every word of the language', () => {
