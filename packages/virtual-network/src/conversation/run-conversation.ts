@@ -119,12 +119,11 @@ class ConversationRunner {
         return;
       }
       case 'always':
-      case 'never':
-        this.#watches.add({
-          step,
-          wanted: step.kind === 'always',
-          since: this.#world.log.entries.length,
-        });
+      case 'never': {
+        const watch = { step, wanted: step.kind === 'always', since: this.#world.log.entries.length };
+        this.#watches.add(watch);
+        this.#look(watch); // after the last line of a file, no time passes
+      }
     }
   }
 

@@ -144,3 +144,12 @@ test('the trace has a line for each message, event and step, and leaves out what
    2.004 -- held: within 1 s: views agree on 0 elements
 `);
 });
+
+test.each([
+  ['never: r1 is serving', [4]],
+  ['always: r1 is dead', [4]],
+  ['always: r1 is serving', []],
+])('%s is checked, even in the last line', (condition, failedLines) => {
+  const conversation = parseText(`title Last\nregistrar r1\nat 5 s: end\n${condition}`, 'last.world');
+  expect(runConversation(conversation).failures.map(({ line }) => line)).toEqual(failedLines);
+});
