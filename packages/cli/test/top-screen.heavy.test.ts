@@ -6,7 +6,7 @@ function server(number: number, host: string, about: object = {}): ComponentView
   const name = `0x0000000${number}`;
   return {
     ...{ name, title: name, kind: 'element', pool: 'orders', state: 'works', verbs: [], home: 'R1' },
-    ...{ load: number / 10, detail: `tcp/10.0.0.${number}:8080` },
+    ...{ load: number / 10, activity: { type: 'status', text: `tcp/10.0.0.${number}:8080` } },
     server: {
       ...{ host, version: '1.4', labels: 'zone=a', owner: '', certificateExpiry: '', isDrained: false },
       ...{ state: 'serving', stateText: 'serving', reason: '', errors: '0 %', latency: '31 ms', ...about },
@@ -30,6 +30,26 @@ test('at 80 columns, the state of each server is whole, and the last line names 
     '        0x00000003   30 %  0 %     31 ms    R1    web-1  1.4      serving',
     'No room for: load bars, labels, state details',
   ]);
+});
+
+test('totals, registrars and events have the words of the dashboard', () => {
+  const activity = { type: 'watches', address: '10.0.0.1:9901', watched: 1 } as const;
+  const view: PoolView = {
+    nowMs: 3_000,
+    components: [{ name: 'R1', title: 'R1 0xa1', kind: 'registrar', state: 'works', verbs: [], activity }],
+    notes: [{ atMs: 1_000, who: 'e1', event: { type: 'new-home', home: 'R1' } }],
+    totals: [
+      { of: 'servers', count: 1 },
+      { of: 'clients', count: 2 },
+    ],
+  };
+  expect(topScreen(view, { columns: 80, rows: 24 })).toEqual(
+    expect.arrayContaining([
+      'servers: 1   clients: 2',
+      'R1 0xa1    10.0.0.1:9901, watches 1 server',
+      '2 s ago  e1  is now watched by R1',
+    ]),
+  );
 });
 
 test('a wide terminal shows everything', () => {

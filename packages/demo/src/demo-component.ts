@@ -1,4 +1,4 @@
-import type { PoolEvent } from '@rserpool/live-page/events';
+import type { Cause, PoolEvent } from '@rserpool/live-page/events';
 import type { Verb } from '@rserpool/live-page/view';
 import { printable } from '@rserpool/wire';
 import { type DemoOrder, type DemoPool, orderVariable } from './demo-order.ts';
@@ -13,8 +13,8 @@ export interface Component {
   /** The address of another machine. */
   readonly machine?: string;
   readonly phase: Phase;
-  /** Does one of {@link verbsOf}. @param why in a few words, for people */
-  act(verb: Verb, why?: string): void;
+  /** Does one of {@link verbsOf}. */
+  act(verb: Verb, cause?: Cause): void;
 }
 
 /** What happens to the process of a component. */
@@ -92,15 +92,15 @@ export class LocalComponent implements Component {
     return process;
   }
 
-  act(verb: Verb, why?: string): void {
+  act(verb: Verb, cause?: Cause): void {
     if (verb === 'start') this.start();
     else if (verb === 'kill') {
       this.#process?.kill('SIGKILL');
-      this.#change('leaves', { type: verb, why });
+      this.#change('leaves', { type: verb, ...cause });
     } else {
       const { signal, phase } = signals[verb === 'wake' && this.#phase === 'unplugged' ? 'unplug' : verb];
       this.#process?.tell(signal);
-      this.#change(verb === 'wake' ? 'works' : phase, { type: verb, why });
+      this.#change(verb === 'wake' ? 'works' : phase, { type: verb, ...cause });
     }
   }
 

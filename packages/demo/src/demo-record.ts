@@ -1,5 +1,6 @@
 import { idOf, kindOf, nameOf } from '@rserpool/live-page/cast';
-import { EventLog, type PoolEvent, sentenceOf } from '@rserpool/live-page/events';
+import { EventLog, type PoolEvent, type RemovalReason } from '@rserpool/live-page/events';
+import { sentenceOf } from '@rserpool/live-page/wording';
 import * as z from 'zod';
 import type { Component, ComponentObserver, LifeEvent } from './demo-component.ts';
 import type { DemoEvent } from './demo-process.ts';
@@ -7,7 +8,11 @@ import { type DemoMove, type DemoTakeover, type DemoUserResult, demoUserSummary 
 import { UserRecord, UserTotals } from './user-record.ts';
 
 const ofElement = z.looseObject({ elementId: z.number() });
-const removal = z.looseObject({ elementId: z.number(), homeRegistrarId: z.number(), reason: z.string() });
+const removal = z.looseObject({
+  elementId: z.number(),
+  homeRegistrarId: z.number(),
+  reason: z.custom<RemovalReason>((reason) => typeof reason === 'string'), // from our own child
+});
 const homeChange = z.looseObject({ elementId: z.number(), toId: z.number() });
 
 /** Follows the events of all processes. */

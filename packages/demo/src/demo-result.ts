@@ -1,4 +1,5 @@
-import { counted, type PoolEvent } from '@rserpool/live-page/events';
+import type { PoolEvent } from '@rserpool/live-page/events';
+import { counted } from '@rserpool/live-page/wording';
 import * as z from 'zod';
 
 const userSummary = z.object({

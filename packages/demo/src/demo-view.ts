@@ -1,5 +1,4 @@
-import { idOf, kindOf, nameOf, titleOf, userNames } from '@rserpool/live-page/cast';
-import { counted, elementDetail } from '@rserpool/live-page/events';
+import { idOf, kindOf, nameOf, userNames } from '@rserpool/live-page/cast';
 import type { ComponentView, PictureView, PoolView, Verb } from '@rserpool/live-page/view';
 import type { Component } from './demo-component.ts';
 import type { DemoRecord } from './demo-record.ts';
@@ -26,23 +25,22 @@ export function demoView(state: DemoState, previous: PoolView | undefined): Pool
     nowMs: record.log.nowMs,
     components: components.map((component) => ({
       name: component.name,
-      title: titleOf(component.name),
       kind: kindOf(component.name),
       state: states[component.phase],
       verbs: verbsOf(component),
       ...doing(component.name, state),
-      ...(component.phase !== 'works' && { detail: component.phase }),
+      ...(component.phase !== 'works' && { activity: { type: component.phase } }),
       ...(hasGuests &&
         kindOf(component.name) === 'element' && { machine: component.machine ?? 'This machine' }),
     })),
     notes: record.log.notes,
     totals: [
-      ['answers', String(answers)],
-      ['lost', String(lost)],
-      ['pictures', String(pictures)],
-      ['points lost', String(missingPoints)],
-      ['sessions moved', String(record.moves.length)],
-      ['longest pause', `${longestPauseMs} ms`],
+      { of: 'answered-pings', count: answers },
+      { of: 'lost-pings', count: lost },
+      { of: 'pictures', count: pictures },
+      { of: 'lost-points', count: missingPoints },
+      { of: 'moved-sessions', count: record.moves.length },
+      { of: 'longest-pause', durationMs: longestPauseMs },
     ],
     pictures: userNames.flatMap((user) => pictureOf(user, record, previous) ?? []),
   };
@@ -55,18 +53,19 @@ function pictureOf(user: string, record: DemoRecord, previous?: PoolView): Pictu
   return { user, number, partCount: parts.length, newParts: parts.slice(known?.partCount) };
 }
 
-type Doing = Pick<ComponentView, 'detail' | 'load' | 'isMidTile' | 'home' | 'sessions'>;
+type Doing = Pick<ComponentView, 'activity' | 'load' | 'isMidTile' | 'home' | 'sessions'>;
 
 function doing(name: string, { record, components }: DemoState): Doing {
-  if (kindOf(name) === 'registrar') return { detail: `home of ${record.elementsOf(idOf(name)).length}` };
+  if (kindOf(name) === 'registrar')
+    return { activity: { type: 'watches', watched: record.elementsOf(idOf(name)).length } };
   if (kindOf(name) === 'user') {
     const { sessions: elementIds } = record.user(name);
     const sessions: Record<string, number> = {};
     for (const element of Array.from(elementIds.values(), nameOf))
       sessions[element] = (sessions[element] ?? 0) + 1;
     const pinged = elementIds.get('pings');
-    if (pinged === undefined) return { detail: 'looks for an element', sessions };
-    return { detail: `${counted(elementIds.size, 'session')}, pings ${nameOf(pinged)}`, sessions };
+    if (pinged === undefined) return { activity: { type: 'searches' }, sessions };
+    return { activity: { type: 'uses', sessions: elementIds.size, pinged: nameOf(pinged) }, sessions };
   }
   const served = userNames.flatMap((user) => [...record.user(user).sessions.values()]);
   const count = served.filter((elementId) => elementId === idOf(name)).length;
@@ -75,7 +74,7 @@ function doing(name: string, { record, components }: DemoState): Doing {
   const homeId = record.homes.get(idOf(name));
   const home = homeId === undefined ? undefined : nameOf(homeId);
   return {
-    detail: elementDetail(count, home),
+    activity: { type: 'serves', sessions: count, home },
     load: Math.min(count / fullSessions, 1),
     isMidTile: workingUsers.some((user) => record.user(user.name).isMidTileAt(idOf(name))),
     ...(home !== undefined && { home }),

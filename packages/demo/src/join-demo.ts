@@ -71,7 +71,7 @@ class Guest {
       const element = this.#elements.find(({ name }) => name === message.who);
       // A visitor may click again before the page knows of the first time.
       if (element && verbsOf(element, this.#pool).includes(message.verb))
-        element.act(message.verb, message.why);
+        element.act(message.verb, { why: message.why });
     } else {
       if (message?.type === 'refused') this.#problem = `refuses: ${message.reason}`;
       else if (message?.type !== 'end') this.#problem = 'asks for something that a demo may not ask for';

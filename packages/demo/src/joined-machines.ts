@@ -10,10 +10,12 @@ import type { Log } from '@rserpool/pool';
 import { type HostAndPort, hostAndPortText } from '@rserpool/pool/internal';
 import { addressesFor } from '@rserpool/transport';
 import { elementLetters } from '@rserpool/live-page/cast';
+import type { Cause } from '@rserpool/live-page/events';
 import type { Verb } from '@rserpool/live-page/view';
 import type { Component, Phase } from './demo-component.ts';
 import { endLimitMs, localElementNames } from './demo-network.ts';
 import type { DemoPool } from './demo-order.ts';
+import type { DemoStep } from './demo-progress.ts';
 import type { DemoRecord } from './demo-record.ts';
 import { type Invitation, secretBytes } from './invitation.ts';
 import {
@@ -42,8 +44,8 @@ class RemoteComponent implements Component {
     this.#link = link;
   }
 
-  act(verb: Verb, why?: string): void {
-    send(this.#link, { type: 'deed', verb, who: this.name, why });
+  act(verb: Verb, cause?: Cause): void {
+    send(this.#link, { type: 'deed', verb, who: this.name, why: cause?.why });
   }
 }
 
@@ -75,15 +77,16 @@ export class JoinedMachines {
 
   /**
    * @param at a wildcard stands for the address of the default route: the pool needs one that it can tell others
-   * @param onRefused gets a sentence about each connection that has not proved the secret
+   * @param onRefused is called for each connection that has not proved the secret
    * @returns an invitation with an IP address
    * @throws Error if it cannot listen there
    */
-  async listen(at: HostAndPort, onRefused: (text: string) => void): Promise<Invitation> {
+  async listen(at: HostAndPort, onRefused: (step: DemoStep) => void): Promise<Invitation> {
     const host = isWildcard(at.host) ? addressesFor(at.host).find((own) => !isLoopback(own)) : at.host;
     if (host === undefined) throw new Error('--invite: this machine is in no network that others could join');
     const log: Log = (_level, event, { address, text } = {}) => {
-      if (event === 'connection refused') onRefused(`${String(address)} was refused: ${String(text)}`);
+      if (event === 'connection refused')
+        onRefused({ type: 'refused', address: String(address), reason: String(text) });
     };
     const network = await openLinkNetwork(this.#secret, log);
     const local = await network.resolve(hostAndPortText({ host, port: at.port }), '--invite-at', 'any port');

@@ -3,11 +3,12 @@ import { setTimeout } from 'node:timers/promises';
 import type { TransportName } from '@rserpool/pool';
 import type { HostAndPort } from '@rserpool/pool/internal';
 import { idOf, nameOf, registrarNames } from '@rserpool/live-page/cast';
-import type { PoolEvent } from '@rserpool/live-page/events';
+import type { Cause, PoolEvent } from '@rserpool/live-page/events';
 import type { Deed } from '@rserpool/live-page/view';
 import { type LivePage, serveLivePage } from '@rserpool/operations/live-page';
 import { verbsOf } from './demo-component.ts';
 import { DemoNetwork } from './demo-network.ts';
+import type { DemoStep } from './demo-progress.ts';
 import { DemoRecord } from './demo-record.ts';
 import type { DemoMove, DemoResult } from './demo-result.ts';
 import { type DemoState, demoView } from './demo-view.ts';
@@ -32,8 +33,8 @@ export interface DemoOptions {
   readonly onInvitation: (invitation: Invitation) => void;
   /** Receives each thing that happens to a component. */
   readonly onEvent: (who: string, event: PoolEvent) => void;
-  /** Receives a line of text for each step of the demo itself. */
-  readonly progress: (text: string) => void;
+  /** Receives each step of the demo itself. */
+  readonly progress: (step: DemoStep) => void;
 }
 
 const viewIntervalMs = 200;
@@ -85,13 +86,13 @@ export async function runDemo(
       options.onInvitation(invitation);
     }
     if (options.durationMs === Infinity && page.viewerCount === 0)
-      progress(`the demo waits for a visitor at ${page.url}`);
+      progress({ type: 'waiting', url: page.url });
     const visited = !(await playStory(state, page, options));
     if (visited) {
-      progress('somebody watches in a browser, and decides what happens');
+      progress({ type: 'visited' });
       await untilGone(page, signal);
     }
-    progress('the users stop, and wait for outstanding replies');
+    progress({ type: 'ending' });
     isEnding = true;
     await network.endUsers();
     return { result: resultOf(record, visited), moves: record.moves };
@@ -116,11 +117,11 @@ function resultOf({ users, takeovers, killed, crashed, totals }: DemoRecord, vis
 }
 
 /** @returns a sentence if the deed is impossible */
-function act({ components, verbsOf }: DemoState, { verb, who }: Deed, why?: string): string | undefined {
+function act({ components, verbsOf }: DemoState, { verb, who }: Deed, cause?: Cause): string | undefined {
   const component = components.find(({ name }) => name === who);
   if (component === undefined) return `There is no ${who}.`;
   if (!verbsOf(component).includes(verb)) return `${who} cannot ${verb} now.`;
-  component.act(verb, why);
+  component.act(verb, cause);
   return undefined;
 }
 
@@ -134,12 +135,12 @@ async function playStory(
   const killElementOf = (user: string): void => {
     const elementId = record.user(user).sessions.get('pings');
     if (elementId !== undefined)
-      act(state, { verb: 'kill', who: nameOf(elementId) }, `while it serves ${user}`);
+      act(state, { verb: 'kill', who: nameOf(elementId) }, { why: `while it serves ${user}` });
   };
   const killBusiestRegistrar = (): void => {
     const owned = (name: string): readonly string[] => record.elementsOf(idOf(name)).map(nameOf);
     const [who] = registrarNames.toSorted((a, b) => owned(b).length - owned(a).length);
-    if (who !== undefined) act(state, { verb: 'kill', who }, `the home of ${owned(who).join(', ')}`);
+    if (who !== undefined) act(state, { verb: 'kill', who }, { watched: owned(who) });
   };
   const steps = [
     [0.2, () => killElementOf('Anna')],

@@ -2,6 +2,7 @@ import type { Association } from '@rserpool/pool-engine';
 import { until } from '@rserpool/testkit/until';
 import { silent } from 'rserpool';
 import { expect, onTestFinished, test } from 'vitest';
+import { stepSentence } from '../src/demo-progress.ts';
 import { DemoRecord } from '../src/demo-record.ts';
 import { type Invitation, invitationText, parseInvitation } from '../src/invitation.ts';
 import { joinDemo } from '../src/join-demo.ts';
@@ -21,7 +22,9 @@ async function invite() {
   const record = new DemoRecord(() => undefined);
   const refusals: string[] = [];
   const machines = new JoinedMachines(record);
-  const invitation = await machines.listen({ host: '127.0.0.1', port: 0 }, (text) => refusals.push(text));
+  const invitation = await machines.listen({ host: '127.0.0.1', port: 0 }, (step) =>
+    refusals.push(stepSentence(step)),
+  );
   machines.offer({ transport: 'tcp' }, ['tcp://127.0.0.1:1']);
   onTestFinished(() => machines.close());
   return { record, machines, invitation, refusals };

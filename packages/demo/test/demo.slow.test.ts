@@ -2,13 +2,13 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import type { ComponentView } from '@rserpool/live-page/view';
+import type { ComponentJson } from '@rserpool/live-page/view-json';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { ExitCode } from '../../cli/src/exit-code.ts';
 import { CliProcess, endAll } from '@rserpool/testkit/cli-process';
 import { stories } from '../../live-page/src/page/stories.ts';
 import { isRunning, processIds } from './demo-processes.ts';
-import { postDeed, watchPage } from './watch-page.ts';
+import { postDeed, watchAsBrowser, watchPage } from './watch-page.ts';
 
 afterAll(endAll);
 
@@ -47,7 +47,7 @@ test('the address stays on a screen of 24 rows, and the summary names commands t
   const { code, stdout } = await new CliProcess(['demo', '--duration', '8']).end();
   const lines = stdout.split('\n');
   const url = /^To watch .*, open (http\S+)$/.exec(lines[0] ?? '')?.[1] ?? 'no address';
-  const summaryStart = lines.findIndex((line) => line.startsWith('user '));
+  const summaryStart = lines.findIndex((line) => line.startsWith('client '));
   expect(summaryStart).toBeGreaterThan(24);
   for (let end = 24; end < summaryStart; end++) expect(lines.slice(end - 23, end).join('\n')).toContain(url);
   expect(stdout).not.toContain('\u001b');
@@ -144,7 +144,7 @@ test.each([
     const demo = new CliProcess(['demo', '--json'], { nodeOptions });
     const url = new URL(String((await demo.event('page'))['url']));
     const { view, leave } = await watchPage(url);
-    const component = (name: string): Partial<ComponentView> =>
+    const component = (name: string): Partial<ComponentJson> =>
       view()?.components.find((other) => other.name === name) ?? {};
     const act = async (verb: string, who: string): Promise<void> =>
       expect(await postDeed(url, verb, who)).toEqual([204, '']);
@@ -196,7 +196,7 @@ test.each([
 test('at every moment the busiest server is in the middle of a tile, which moves when a visitor kills it', async () => {
   const demo = new CliProcess(['demo', '--json']);
   const url = new URL(String((await demo.event('page'))['url']));
-  const { view, leave } = await watchPage(url);
+  const { view, leave } = await watchAsBrowser(url);
   const deedsOf = (title: string) => {
     const latest = view();
     return (latest && stories.find((story) => story.title === title)?.deeds(latest)) ?? [];

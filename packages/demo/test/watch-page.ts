@@ -1,19 +1,29 @@
 import type { PoolView } from '@rserpool/live-page/view';
+import type { ViewJson } from '@rserpool/live-page/view-json';
 
-/** Follows a live page as a browser does. `view` returns the latest one; undefined before the first. */
-export async function watchPage(
-  url: URL,
-): Promise<{ readonly view: () => PoolView | undefined; readonly leave: () => void }> {
+interface Watch<View> {
+  /** The latest one; undefined before the first. */
+  readonly view: () => View | undefined;
+  readonly leave: () => void;
+}
+
+/** Follows a live page as another program does. */
+export const watchPage = (url: URL): Promise<Watch<ViewJson>> => watch(url, 'events');
+
+/** Follows a live page as a browser does. */
+export const watchAsBrowser = (url: URL): Promise<Watch<PoolView>> => watch(url, 'views');
+
+async function watch<View>(url: URL, path: string): Promise<Watch<View>> {
   const leaving = new AbortController();
-  const { body } = await fetch(new URL(`events${url.search}`, url), { signal: leaving.signal });
-  let latest: PoolView | undefined;
+  const { body } = await fetch(new URL(`${path}${url.search}`, url), { signal: leaving.signal });
+  let latest: View | undefined;
   const read = async (): Promise<void> => {
     let text = '';
     for await (const part of body?.pipeThrough(new TextDecoderStream()) ?? []) {
       const events = (text + part).split('\n\n');
       text = events.pop() ?? '';
       const event = events.at(-1);
-      if (event !== undefined) latest = JSON.parse(event.replace(/^data: /, '')) as PoolView;
+      if (event !== undefined) latest = JSON.parse(event.replace(/^data: /, '')) as View;
     }
   };
   read().catch(() => undefined); // it ends when the test leaves

@@ -1,8 +1,9 @@
 import type { ServerState } from '@rserpool/wire';
+import type { PoolEvent } from './events.ts';
 
 /**
  * What the page shows of a pool, whoever runs it: the page itself, processes on this computer, or a network.
- * Commands send it to the page as JSON.
+ * Commands send it to the page as JSON. wording.ts has the words for it, and view-json.ts the form that other programs read.
  */
 export interface PoolView {
   /** Since the source began. */
@@ -13,10 +14,52 @@ export interface PoolView {
   /** The latest ones, oldest first. */
   readonly notes: readonly Note[];
   /** The numbers at the top. */
-  readonly totals: readonly (readonly [name: string, value: string])[];
+  readonly totals: readonly Total[];
   /** What the users of the demo are getting. */
   readonly pictures?: readonly PictureView[];
 }
+
+export type Total =
+  | { readonly of: Counted; readonly count: number }
+  | { readonly of: 'registrars'; readonly count: number; readonly working: number }
+  | { readonly of: 'longest-pause'; readonly durationMs: number }
+  | { readonly of: 'first-expiry' | 'seed' | 'fidelity'; readonly text: string };
+
+type Counted =
+  // In a network
+  | 'pools'
+  | 'servers'
+  | 'clients'
+  | ServerState
+  // In the live page and the demo
+  | 'parts'
+  | 'answered-pings'
+  | 'lost-pings'
+  | 'pictures'
+  | 'lost-points'
+  | 'moved-sessions'
+  // In a test world
+  | 'events';
+
+/** What a component does at the moment. Other components are given by name. */
+export type Activity =
+  | { readonly type: 'off' | 'hangs' | 'unplugged' | 'leaves' }
+  // Of a registrar. It lists all servers, and watches those whose home it is.
+  | {
+      readonly type: 'watches';
+      readonly watched: number;
+      readonly listed?: number;
+      readonly address?: string;
+    }
+  | { readonly type: 'silent'; readonly address: string }
+  // Of a server
+  | { readonly type: 'serves'; readonly sessions: number; readonly home: string | undefined }
+  | { readonly type: 'deregistered' }
+  // Of a client
+  | { readonly type: 'searches' }
+  | { readonly type: 'uses'; readonly sessions: number; readonly pinged?: string }
+  /** Of a server or client in a real network: its state and address, or what its program reports. */
+  | { readonly type: 'status'; readonly text: string };
 
 export interface PictureView {
   readonly user: string;
@@ -42,10 +85,10 @@ export interface PicturePart {
 export interface ComponentView {
   /** Unique, and as short as `R1`, `A` or `Anna`. */
   readonly name: string;
-  readonly title: string;
+  /** Without one, it is called by its kind and name, such as `Server A`. */
+  readonly title?: string;
   readonly kind: 'registrar' | 'element' | 'user';
-  /** A few words on what it does. */
-  readonly detail: string;
+  readonly activity: Activity;
   readonly state: 'works' | 'hangs' | 'off';
   /** Of an element, from 0 to 1. */
   readonly load?: number;
@@ -81,14 +124,13 @@ export interface ComponentView {
   readonly verbs: readonly Verb[];
 }
 
-/** A sentence about something that happened. */
+/** Something that happened. */
 export interface Note {
   readonly atMs: number;
   readonly who: string;
   /** Of a server in a real network: its identifier with its host. */
   readonly title?: string;
-  readonly mood: 'bad' | 'good' | 'plain';
-  readonly text: string;
+  readonly event: PoolEvent;
 }
 
 /** What a visitor can do to a component: `kill` is SIGKILL, `unplug` takes its machine away, `hang` and `wake` stop and continue its code. */

@@ -41,6 +41,8 @@ const factsOfMoment = [
   '8.00 R1 killed (SIGKILL)',
 ];
 
+const status = (text: string) => ({ type: 'status', text }) as const;
+
 describe.skipIf(isMissing)('the live page', () => {
   let browser: Browser;
   beforeAll(async () => {
@@ -191,6 +193,8 @@ describe.skipIf(isMissing)('the live page', () => {
     expect(await notes.textContent()).not.toContain('FAILURE');
     await page.keyboard.press(' ');
     await expect.poll(() => notes.textContent(), patient).toMatch(/FAILURE WorldViolation: updates-told: /);
+    const [, id = 'none'] = /FAILURE .*?(\d{6,})/.exec(await notes.innerText()) ?? [];
+    expect(await notes.innerText()).toMatch(new RegExp(`Identifiers .*${id} is \\w`));
     await until(async () => expect(await page.getByRole('button', { name: /^Play/ }).count()).toBe(1)); // it has stopped
     await page.getByLabel('Time in seconds').fill('1');
     await until(async () => expect(await notes.textContent()).not.toContain('FAILURE'));
@@ -200,10 +204,10 @@ describe.skipIf(isMissing)('the live page', () => {
     const component = { name: 'anna', title: 'Anna', kind: 'element' } as const;
     const command = await serveView(
       'processes',
-      [{ ...component, detail: 'works', state: 'works', verbs: ['kill'] }],
+      [{ ...component, activity: status('works'), state: 'works', verbs: ['kill'] }],
       (deed) =>
         deed === '{"verb":"kill","who":"anna"}'
-          ? [{ ...component, detail: 'off', state: 'off', verbs: ['start'] }]
+          ? [{ ...component, activity: { type: 'off' }, state: 'off', verbs: ['start'] }]
           : 'Anna is tired',
     );
     const page = await open(command.url);
@@ -224,14 +228,14 @@ describe.skipIf(isMissing)('the live page', () => {
     const elements = Array.from({ length: 1_000 }, (_, index): ComponentView => {
       const state = index % 100 === 7 ? 'off' : 'works';
       const [name, home] = [`e${index}`, `R${(index % 2) + 1}`];
-      const detail = `${state}, home ${home}`;
-      return { name, title: name, kind: 'element', pool: 'Echo', detail, state, home, load: 0.5, verbs: [] };
+      const activity = { type: 'serves', sessions: state === 'off' ? 0 : 1, home } as const;
+      return { name, kind: 'element', pool: 'Echo', activity, state, home, load: 0.5, verbs: [] };
     });
     const registrars = ['R1', 'R2'].map((name): ComponentView => ({
       name,
       title: name,
       kind: 'registrar',
-      detail: '',
+      activity: status(''),
       state: 'works',
       verbs: [],
     }));
@@ -240,7 +244,7 @@ describe.skipIf(isMissing)('the live page', () => {
     await expect.poll(() => shown.count(), patient).toBe(1_000);
     expect(await page.locator('button:not(.component)').count()).toBe(0);
     await page.keyboard.press('/');
-    await page.keyboard.type('off, watched by r2');
+    await page.keyboard.type('0 sessions, watched by r2');
     await until(async () => expect(await shown.allTextContents()).toHaveLength(10));
     await page.keyboard.press('ArrowDown');
     await page.keyboard.press('ArrowRight');
@@ -261,7 +265,8 @@ describe.skipIf(isMissing)('the live page', () => {
       isDrained: false,
     };
     const server = (name: string, state: 'serving' | 'sick', reason = ''): ComponentView => ({
-      ...{ name, title: name, kind: 'element', pool: 'orders', detail: state, state: 'works', verbs: [] },
+      ...{ name, title: name, kind: 'element', pool: 'orders', state: 'works', verbs: [] },
+      activity: status(state),
       ...{ policy: 'least-used', home: 'R1', server: { ...about, state, stateText: state, reason } },
     });
     const reason = '<img src=x> & <b>full</b>';
@@ -269,7 +274,7 @@ describe.skipIf(isMissing)('the live page', () => {
       name: 'R1',
       title: 'R1',
       kind: 'registrar',
-      detail: '',
+      activity: status(''),
       state: 'works',
       verbs: [],
     } as const;
@@ -290,7 +295,7 @@ describe.skipIf(isMissing)('the live page', () => {
   test.each([390, 1366])(
     'at %i pixels, no line of the dashboard crosses a box or a heading',
     async (width) => {
-      const common = { detail: 'tcp/10.0.0.1:8080', state: 'works', verbs: [] } as const;
+      const common = { activity: status('tcp/10.0.0.1:8080'), state: 'works', verbs: [] } as const;
       const about = { host: 'web', version: '1', labels: '', owner: '', certificateExpiry: '', reason: '' };
       const server = { ...about, state: 'serving', stateText: 'serving', isDrained: false } as const;
       const components: ComponentView[] = [
@@ -369,7 +374,7 @@ async function serveView(
 ): Promise<{ readonly url: string; readonly disconnect: () => void }> {
   const watching = new Set<ServerResponse>();
   const send = (): void => {
-    const view: PoolView = { nowMs: 1, components, unfit, notes: [], totals: [['lost', '0']] };
+    const view: PoolView = { nowMs: 1, components, unfit, notes: [], totals: [] };
     for (const response of watching) response.write(`data: ${JSON.stringify(view)}\n\n`);
   };
   const html = readFileSync(fileURLToPath(address), 'utf8');
@@ -378,7 +383,7 @@ async function serveView(
       response
         .setHeader('content-type', 'text/html')
         .end(html.replace('<html lang="en">', `<html lang="en" data-source="${source}">`));
-    else if (request.url === '/events?token=T') {
+    else if (request.url === '/views?token=T') {
       watching.add(response.writeHead(200, { 'content-type': 'text/event-stream' }));
       send();
     } else if (request.url === '/act?token=T')

@@ -3,6 +3,7 @@ import { longestMs, momentFromHash, momentToHash } from '../src/scene/action.ts'
 import type { Action } from '../src/scene/action.ts';
 import { viewOf } from '../src/scene/scene-view.ts';
 import { Scene } from '../src/scene/scene.ts';
+import { sentenceOf } from '../src/wording.ts';
 import { stories } from '../src/page/stories.ts';
 
 test('one failure after the other, and the users get whole pictures', () => {
@@ -47,7 +48,9 @@ test('killing the busiest server moves a part of a picture, whenever the visitor
     const killedAtMs = scene.nowMs;
     const killed = play('Kill the busiest server');
     watch(3_000);
-    const texts = scene.log.notes.filter(({ atMs }) => atMs > killedAtMs).map(({ text }) => text);
+    const texts = scene.log.notes
+      .filter(({ atMs }) => atMs > killedAtMs)
+      .map(({ event }) => sentenceOf(event));
     expect(texts.join('\n'), `at ${killedAtMs} ms`).toMatch(new RegExp(`part \\d: ${killed} → `));
     play('Start everything');
     watch(pauseMs);
@@ -66,7 +69,7 @@ test("a hung client's tiles do not make their servers the busiest", () => {
 
 test('a healthy pool shows session notices, and no errors', () => {
   const { log } = new Scene({ seed: 1, timeMs: 500, actions: [] });
-  const names = log.messages.map(({ details }) => details().text.split(' ', 1)[0]);
+  const names = log.messages.map(({ details }) => details().type);
   expect(names).toContain('session-notice');
   expect(names).not.toContain('error');
 });
@@ -96,7 +99,7 @@ test('the same moment looks the same, whether it was reached in one step or in m
   const seen = ({ totals, log, pictures }: Scene): unknown => [
     totals,
     log.notes,
-    log.messages.map(({ details, ...message }) => [message, details().text]),
+    log.messages.map(({ details, ...message }) => [message, details().content]),
     [...pictures.values()].map(({ tiles }) => tiles.map(({ picture }) => picture)),
   ];
   expect(seen(watched)).toEqual(seen(direct));
@@ -107,8 +110,8 @@ test('a server that a registrar counts names that registrar, also before its fir
   for (let timeMs = 1_100; timeMs <= 2_000; timeMs += 100) {
     scene.advanceTo(timeMs);
     const { components } = viewOf(scene);
-    for (const { name, detail } of components.filter(({ kind }) => kind === 'registrar')) {
-      const counted = Number(/home of (\d+)/.exec(detail)?.[1] ?? 0);
+    for (const { name, activity } of components.filter(({ kind }) => kind === 'registrar')) {
+      const counted = activity.type === 'watches' ? activity.watched : 0;
       expect(
         components.filter(({ home }) => home === name).length,
         `${name} at ${timeMs}`,

@@ -10,6 +10,7 @@ import {
   textAnswer,
 } from '@rserpool/pool/internal';
 import type { Deed, PoolView } from '@rserpool/live-page/view';
+import { viewJson } from '@rserpool/live-page/view-json';
 import * as z from 'zod';
 
 export interface LivePageOptions {
@@ -55,9 +56,13 @@ export async function serveLivePage(options: LivePageOptions): Promise<LivePage>
   const { act, at, intervalMs, source, view } = options;
   const page = pageFor(source);
   const token = options.token ?? randomBytes(16).toString('base64url');
-  const viewers = new Viewers(view);
+  // The page puts its views into words itself. Other programs get them with texts.
+  const streams = new Map([
+    ['/views', new Viewers(view, (current) => current)],
+    ['/events', new Viewers(view, viewJson)],
+  ]);
 
-  const answer = async (request: IncomingMessage): Promise<HttpAnswer | 'events' | 'done'> => {
+  const answer = async (request: IncomingMessage): Promise<HttpAnswer | Viewers | 'done'> => {
     const { headers, method, url = '' } = request;
     const [path = '', query] = url.split('?', 2);
     if (headers.origin !== undefined && headers.origin.replace(/^https?:\/\//, '') !== headers.host)
@@ -67,9 +72,10 @@ export async function serveLivePage(options: LivePageOptions): Promise<LivePage>
     if (path === '/act' && act !== undefined) {
       return method === 'POST' ? answerDeed(act, request) : textAnswer(405, 'Only POST works here.\n');
     }
-    if (path !== '/' && path !== '/events') return textAnswer(404, 'There is nothing here.\n');
+    const viewers = streams.get(path);
+    if (path !== '/' && viewers === undefined) return textAnswer(404, 'There is nothing here.\n');
     if (method !== 'GET') return textAnswer(405, 'Only GET works here.\n');
-    return path === '/' ? page.answer : 'events';
+    return viewers ?? page.answer;
   };
   // A proxy passes its own name on. Where nothing can be changed, the token protects enough.
   const names = act === undefined ? 'any' : 'own';
@@ -77,16 +83,18 @@ export async function serveLivePage(options: LivePageOptions): Promise<LivePage>
     response.setHeader('content-security-policy', page.policy);
     response.setHeader('referrer-policy', 'no-referrer');
     void answer(request).then((result) => {
-      if (result === 'events') viewers.add(response);
+      if (result instanceof Viewers) result.add(response);
       else if (result === 'done') response.writeHead(204).end();
       else sendAnswer(request, response, result);
     });
   });
-  const timer = setInterval(() => viewers.refresh(), intervalMs);
+  const timer = setInterval(() => {
+    for (const viewers of streams.values()) viewers.refresh();
+  }, intervalMs);
   return {
     url: `http://${server.address}/?${new URLSearchParams({ token }).toString()}`,
     get viewerCount(): number {
-      return viewers.size;
+      return [...streams.values()].reduce((sum, { size }) => sum + size, 0);
     },
     close(): Promise<void> {
       clearInterval(timer);
@@ -151,11 +159,13 @@ async function bodyOf(request: IncomingMessage): Promise<unknown> {
 /** The browsers that watch. One that reads too slowly skips views, and gets the latest when it is ready. */
 class Viewers {
   readonly #view: LivePageOptions['view'];
+  readonly #toJson: (view: PoolView) => object;
   /** With the view that each has got last. */
   readonly #responses = new Map<ServerResponse, PoolView | undefined>();
 
-  constructor(view: LivePageOptions['view']) {
+  constructor(view: LivePageOptions['view'], toJson: (view: PoolView) => object) {
     this.#view = view;
+    this.#toJson = toJson;
   }
 
   get size(): number {
@@ -184,7 +194,7 @@ class Viewers {
 
   #send(responses: readonly ServerResponse[], previous: PoolView | undefined): void {
     const view = this.#view(previous);
-    const event = `data: ${JSON.stringify(view)}\n\n`;
+    const event = `data: ${JSON.stringify(this.#toJson(view))}\n\n`;
     for (const response of responses) {
       this.#responses.set(response, view);
       response.write(event);

@@ -1,4 +1,4 @@
-import type { ComponentView } from '@rserpool/live-page/view';
+import type { ComponentJson } from '@rserpool/live-page/view-json';
 import { afterAll, expect, test } from 'vitest';
 import { ExitCode } from '../../cli/src/exit-code.ts';
 import { CliProcess, endAll, startRegistrar } from '@rserpool/testkit/cli-process';
@@ -23,7 +23,7 @@ test('the dashboard shows a network while its registrars come and go', async () 
   const url = new URL((await dashboard.line('dashboard ready: ')).replace('dashboard ready: ', ''));
   expect(url.searchParams.get('token')).toBe('a token that stays');
   const { view, leave } = await watchPage(url);
-  const component = (name: string): Partial<ComponentView> =>
+  const component = (name: string): Partial<ComponentJson> =>
     view()?.components.find((other) => other.name === name) ?? {};
 
   const registrars = ['--registrar', second.asap, '--registrar', first.asap];

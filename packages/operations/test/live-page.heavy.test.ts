@@ -19,7 +19,15 @@ async function serve(source: 'processes' | 'network'): Promise<void> {
     option: 'test',
     source,
     intervalMs: 5,
-    view: () => ({ nowMs: ++views, components: [], notes: [], totals: [[title, 'x'.repeat(1_000_000)]] }),
+    view: () => ({
+      nowMs: ++views,
+      components: [],
+      notes: [],
+      totals: [
+        { of: 'seed', text: title },
+        { of: 'fidelity', text: 'x'.repeat(1_000_000) },
+      ],
+    }),
     ...(source === 'processes' && {
       act: (deed) => {
         deeds.push(deed);
@@ -59,6 +67,7 @@ test('the page says where its view comes from, and may load nothing else', async
 test.each([
   ['no token', '/', {}, 403],
   ['a false token', '/events?token=AAAAAAAAAAAAAAAAAAAAAA', {}, 403],
+  ['a false token for the views of the page', '/views?token=AAAAAAAAAAAAAAAAAAAAAA', {}, 403],
   ['the host of somebody else (DNS rebinding)', '/?token=', { host: 'evil.example' }, 421],
   ['another web page', '/events?token=', { origin: 'http://evil.example' }, 403],
   ['a page on another port', '/events?token=', { origin: 'http://127.0.0.1:1' }, 403],
@@ -97,6 +106,20 @@ test('a network can only be watched, also through a proxy', async () => {
   expect((await ask('/', { headers: proxy })).statusCode).toBe(403);
   const response = await ask(`/act?token=${token}`, { method: 'POST', headers: json, body: '{}' });
   expect(response.statusCode).toBe(404);
+});
+
+test.each([
+  ['/views', '"totals":[{"of":"seed","text":"old"},'],
+  ['/events', '"totals":[["seed","old"],'],
+])('%s has its own form of the view, and its reader counts as a viewer', async (path, totals) => {
+  const response = await ask(`${path}?token=${token}`);
+  expect(page.viewerCount).toBe(1);
+  let received = '';
+  for await (const part of response) {
+    received += String(part);
+    if (received.includes('xxx')) break;
+  }
+  expect(received).toContain(totals);
 });
 
 test('each view is made knowing the previous one of the same browser', async () => {

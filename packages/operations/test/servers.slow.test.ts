@@ -1,6 +1,6 @@
 // `rserpool/operations`, and what the commands say about servers that are not serving.
 import { readFileSync } from 'node:fs';
-import type { PoolView } from '@rserpool/live-page/view';
+import type { ViewJson } from '@rserpool/live-page/view-json';
 import { PoolElement, type PoolElementOptions, Registrar, RSerPoolError, silent } from 'rserpool';
 import { connect, serve } from 'rserpool/rpc';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -87,7 +87,7 @@ test('dump prints the columns that the manual shows, and its counts and those of
       { state: 'drained' },
     ],
   });
-  const view = JSON.parse((await run('top', '--json')).stdout) as PoolView;
+  const view = JSON.parse((await run('top', '--json')).stdout) as ViewJson;
   expect(view.components.map(({ name }) => name)).toEqual(['R1', '1', '3']);
   expect(view.unfit).toMatchObject([{ name: '2', server: { state: 'sick', reason: disk.reason } }]);
   expect(Object.fromEntries(view.totals)).toMatchObject({ elements: '2', sick: '1', drained: '1' });

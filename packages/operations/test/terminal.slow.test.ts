@@ -44,7 +44,7 @@ describe.skipIf(lacks(missingLinux('util-linux'), missingProgram('script')))('in
   test.each(['q', '\u0003'])('top shows what happens until %j, and cleans up', async (key) => {
     const { asap, enrp } = await startRegistrar();
     const top = new CliProcess(['top', enrp, '--interval', '100ms'], inTerminal);
-    await top.line('home of 0');
+    await top.line('watches 0 servers');
     const element = new CliProcess(['serve', 'echo', '--id', '0xe1', '--registrar', asap]);
     await top.line('joined EchoPool');
     element.kill('SIGKILL');
@@ -68,13 +68,15 @@ test('without a terminal, top prints what is there, or that no registrar answers
 test('top fits its screen: each pool gets the same room, and shows its busiest servers', () => {
   const element = (pool: string, number: number): ComponentView => ({
     ...{ name: `${pool}${number}`, title: `${pool}${number}`, kind: 'element', state: 'works', verbs: [] },
-    ...{ pool, load: number / 10, detail: 'x'.repeat(100) },
+    ...{ pool, load: number / 10, activity: { type: 'status', text: 'x'.repeat(100) } },
   });
   const numbers = [3, 7, 5, 1, 9, 2];
   const components = ['A', 'B'].flatMap((pool) => numbers.map((number) => element(pool, number)));
-  const notes = numbers.map((atMs) => ({ atMs, who: 'A1', mood: 'good', text: 'joined A' }) as const);
+  const notes = numbers.map(
+    (atMs) => ({ atMs, who: 'A1', event: { type: 'registered', pool: 'A', home: undefined } }) as const,
+  );
   const lines = topScreen(
-    { nowMs: 9_000, components, notes, totals: [['pools', '2']] },
+    { nowMs: 9_000, components, notes, totals: [{ of: 'pools', count: 2 }] },
     { columns: 60, rows: 20 },
   );
   expect(lines.length).toBeLessThanOrEqual(20);
@@ -86,7 +88,8 @@ test('top fits its screen: each pool gets the same room, and shows its busiest s
 test('top prints the same table in a pipe as in a wide terminal', () => {
   const about = { host: 'web', version: '', labels: '', owner: '', certificateExpiry: '', isDrained: false };
   const element: ComponentView = {
-    ...{ name: 'a', title: 'a', kind: 'element', pool: 'P', state: 'works', verbs: [], detail: '' },
+    ...{ name: 'a', title: 'a', kind: 'element', pool: 'P', state: 'works', verbs: [] },
+    activity: { type: 'status', text: '' },
     server: {
       ...about,
       state: 'serving',
@@ -106,7 +109,8 @@ test('top prints the same table in a pipe as in a wide terminal', () => {
 test('top shows a sick server before many drained ones, and all totals, on a small screen', () => {
   const about = { host: 'web', version: '', labels: '', owner: '', certificateExpiry: '', isDrained: false };
   const element = (name: string, state: 'sick' | 'drained'): ComponentView => ({
-    ...{ name, title: name, kind: 'element', pool: 'P', state: 'works', verbs: [], detail: '' },
+    ...{ name, title: name, kind: 'element', pool: 'P', state: 'works', verbs: [] },
+    activity: { type: 'status', text: '' },
     server: { ...about, state, stateText: state, reason: `why ${name}` },
   });
   const unfit = [
@@ -114,14 +118,14 @@ test('top shows a sick server before many drained ones, and all totals, on a sma
     element('s', 'sick'),
   ];
   const totals = [
-    ['a'.repeat(30), '1'],
-    ['b'.repeat(30), '2'],
+    { of: 'first-expiry', text: '2030-01-01T00:00:00Z' },
+    { of: 'registrars', count: 2, working: 1 },
   ] as const;
   const screen = topScreen(
     { nowMs: 0, components: [], unfit, notes: [], totals },
     { columns: 60, rows: 20 },
   ).join('\n');
-  expect(screen).toMatch(/^a+: 1\nb+: 2\n/);
+  expect(screen).toMatch(/^first certificate expiry: 2030\S+\nregistrars: 1 of 2\n/);
   expect(screen).toMatch(/REASON\nP +s +web +sick +why s\n/);
   expect(screen).toContain('and 96 more');
 });

@@ -1,8 +1,16 @@
-import { demoProblems, type Invitation, invitationText, parseInvitation } from '@rserpool/demo';
+import {
+  demoProblems,
+  type DemoStep,
+  eventJson,
+  type Invitation,
+  invitationText,
+  parseInvitation,
+  stepSentence,
+} from '@rserpool/demo';
 import { transportNames } from '@rserpool/pool';
 import { parseHostAndPort } from '@rserpool/pool/internal';
-import { type PoolEvent, sentenceOf } from '@rserpool/live-page/events';
-import { plainSentence } from '@rserpool/live-page/plain-words';
+import type { PoolEvent } from '@rserpool/live-page/events';
+import { sentenceOf } from '@rserpool/live-page/wording';
 import { ExitCode } from '../exit-code.ts';
 import type { Output } from '../output/output.ts';
 import { printDemoResult } from '../output/print-demo-result.ts';
@@ -89,7 +97,7 @@ export const demoCommand = defineCommand({
       onPage: (url) => printer.page(url),
       onInvitation: (invitation) => printer.invitation(invitation),
       onEvent,
-      progress: (text) => printer.progress(text),
+      progress: (step) => printer.progress(step),
     }).finally(() => printer.end());
     const problems = demoProblems(result);
     if (settings.json) output.json({ event: 'result', ...result, problems });
@@ -142,23 +150,26 @@ class DemoPrinter {
   }
 
   event(who: string, event: PoolEvent): void {
+    if (this.#isJson) return this.#printJson(eventJson(who, event));
     // A complete picture every few seconds would push the addresses off the screen.
-    if (event.type === 'picture' && event.missingPoints === 0 && !this.#isJson) return;
-    this.#print(`${who} ${this.#worded(sentenceOf(event))}`, { who, ...event });
+    if (event.type === 'picture' && event.missingPoints === 0) return;
+    this.#printLine(`${who} ${sentenceOf(event)}`);
   }
 
-  progress(text: string): void {
-    this.#print(this.#worded(text), {});
+  progress(step: DemoStep): void {
+    if (this.#isJson) this.#printJson({ text: stepSentence(step, 'rfc') });
+    else this.#printLine(stepSentence(step));
   }
 
-  #worded(sentence: string): string {
-    return this.#isJson ? sentence : plainSentence(sentence);
+  get #elapsedMs(): number {
+    return performance.now() - this.#startMs;
   }
 
-  /** @param fields for JSON */
-  #print(text: string, fields: object): void {
-    const atMs = performance.now() - this.#startMs;
-    if (this.#isJson) this.#output.json({ event: 'progress', atMs: Math.round(atMs), text, ...fields });
-    else this.#lines.line(`${(atMs / 1000).toFixed(1).padStart(5)} s  ${text}`);
+  #printJson(fields: object): void {
+    this.#output.json({ event: 'progress', atMs: Math.round(this.#elapsedMs), ...fields });
+  }
+
+  #printLine(text: string): void {
+    this.#lines.line(`${(this.#elapsedMs / 1000).toFixed(1).padStart(5)} s  ${text}`);
   }
 }

@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { viewJson } from '@rserpool/live-page/view-json';
 import { type OpenWatch, openWatch } from '@rserpool/operations';
 import { silent } from '@rserpool/pool';
 import { topScreen } from '../output/top-screen.ts';
@@ -47,7 +48,7 @@ export const topCommand = defineCommand({
       else {
         await open.firstLook();
         const view = open.view();
-        if (settings.json) output.json(view);
+        if (settings.json) output.json(viewJson(view));
         else for (const line of topScreen(view, { columns: Infinity, rows: Infinity })) output.line(line);
       }
     } finally {

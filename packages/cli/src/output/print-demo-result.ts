@@ -1,6 +1,6 @@
 import type { DemoMove, DemoResult } from '@rserpool/demo';
 import { nameOf } from '@rserpool/live-page/cast';
-import { counted } from '@rserpool/live-page/events';
+import { counted, totalName } from '@rserpool/live-page/wording';
 import type { Output } from './output.ts';
 
 /** Prints the demo's last screen. Its totals have the names and values of those on the live page. */
@@ -11,7 +11,7 @@ export function printDemoResult(result: DemoResult, moves: readonly DemoMove[], 
     output.line('');
   };
   table(
-    ['user', 'pings sent', 'answered', 'lost', 'sent again', 'duplicated'],
+    ['client', 'pings sent', 'answered', 'lost', 'sent again', 'duplicated'],
     result.users.map(({ user, sent, answered, lost, resent, duplicated }) =>
       [user, sent, answered, lost, resent, duplicated].map(String),
     ),
@@ -29,7 +29,11 @@ export function printDemoResult(result: DemoResult, moves: readonly DemoMove[], 
     ],
   );
   const { complete, missingPoints } = result.pictures;
-  table(['sessions moved', 'pictures', 'points lost'], [[moves.length, complete, missingPoints].map(String)]);
+  const totals = ['moved-sessions', 'pictures', 'lost-points'] as const;
+  table(
+    totals.map((of) => totalName({ of })),
+    [[moves.length, complete, missingPoints].map(String)],
+  );
 }
 
 function moveRow({ user, event }: DemoMove): string[] {

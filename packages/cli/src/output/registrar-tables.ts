@@ -5,7 +5,7 @@ import {
   type ServerEntry,
   stateCounts,
 } from '@rserpool/operations';
-import { counted } from '@rserpool/live-page/events';
+import { counted } from '@rserpool/live-page/wording';
 import { idText, policyText, type PoolElementParameter, poolHandleText, transportText } from '@rserpool/wire';
 import type { Output } from './output.ts';
 

@@ -1,4 +1,5 @@
 import type { ComponentView } from '@rserpool/live-page/view';
+import { activityText, titleOf } from '@rserpool/live-page/wording';
 import { tableText } from './output.ts';
 import { shortHostName, shortName } from './short-names.ts';
 
@@ -107,9 +108,9 @@ function poolRows(
 }
 
 function serverRow(element: ComponentView, sessions: number, omitted: readonly Omission[]): Row {
-  const { title, load, home, server } = element;
+  const { load, home, server } = element;
   return {
-    SERVER: title,
+    SERVER: titleOf(element),
     LOAD: loadText(load, omitted),
     ERRORS: server?.errors,
     LATENCY: server?.latency,
@@ -140,7 +141,8 @@ function countText(all: number, shown: number, omitted: readonly Omission[]): st
   return omitted.length === 0 ? `${all}, the busiest:` : `${all}, ${shown} shown`;
 }
 
-function stateText({ detail, server }: ComponentView, omitted: readonly Omission[]): string {
+function stateText({ activity, server }: ComponentView, omitted: readonly Omission[]): string {
+  const detail = activityText(activity);
   if (server === undefined) return detail;
   if (omitted.includes('state details'))
     return server.state === 'serving' ? (server.trouble ?? 'serving') : server.stateText;

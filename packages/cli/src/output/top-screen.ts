@@ -1,4 +1,5 @@
 import type { ComponentView, PoolView } from '@rserpool/live-page/view';
+import { activityText, sentenceOf, titleOf, totalName, totalValue } from '@rserpool/live-page/wording';
 import { tableText } from './output.ts';
 import { shortHostName, shortName } from './short-names.ts';
 import { poolTable } from './top-pools.ts';
@@ -20,11 +21,15 @@ export function topScreen(view: PoolView, { columns, rows }: ScreenSize): readon
     '',
     ...tableLines(
       ['REGISTRAR', 'STATE'],
-      registrars.map(({ title, detail }) => [title, detail]),
+      registrars.map((registrar) => [titleOf(registrar), activityText(registrar.activity)]),
     ),
     ...idleLines(view, Math.ceil(rows / 4), columns),
   ];
-  const foot = events.map(({ atMs, who, title = who, text }) => [agoText(view.nowMs - atMs), title, text]);
+  const foot = events.map(({ atMs, who, title = who, event }) => [
+    agoText(view.nowMs - atMs),
+    title,
+    sentenceOf(event),
+  ]);
   const last = foot.length === 0 ? [] : ['', ...tableLines(['EVENT', '', ''], foot)];
   const space = rows - head.length - last.length - 1; // after an empty line
   return [...head, '', ...poolTable(components, columns, space), ...last]
@@ -32,13 +37,10 @@ export function topScreen(view: PoolView, { columns, rows }: ScreenSize): readon
     .map((line) => (line.length > columns ? `${line.slice(0, columns - 1)}…` : line));
 }
 
-/** Programs read the RFCs' words in `--json`, and people read those of the manual. */
-const totalTitles: Readonly<Record<string, string>> = { elements: 'servers', users: 'clients' };
-
 function totalLines(totals: PoolView['totals'], columns: number): readonly string[] {
   const lines: string[] = [];
-  for (const [name, value] of totals) {
-    const [last, text] = [lines.at(-1), `${totalTitles[name] ?? name}: ${value}`];
+  for (const total of totals) {
+    const [last, text] = [lines.at(-1), `${totalName(total)}: ${totalValue(total)}`];
     if (last === undefined || `${last}   ${text}`.length > columns) lines.push(text);
     else lines[lines.length - 1] = `${last}   ${text}`;
   }
@@ -49,7 +51,7 @@ function totalLines(totals: PoolView['totals'], columns: number): readonly strin
 function idleLines({ components, unfit = [] }: PoolView, most: number, columns: number): readonly string[] {
   const isDrained = ({ server }: ComponentView): number => Number(server?.state === 'drained');
   const all = [...unfit, ...components].sort((one, other) => isDrained(one) - isDrained(other));
-  const rows = all.flatMap(({ pool = '', title, server }) =>
+  const rows = all.flatMap(({ pool = '', name, title = name, server }) =>
     server === undefined || server.state === 'serving'
       ? []
       : [[pool, title, server.host, server.stateText, server.reason]],

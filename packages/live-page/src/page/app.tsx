@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { inPlainWords, totalLabel } from '../plain-words.ts';
 import type { Deed, PoolView } from '../view.ts';
+import { totalLabel, totalValue } from '../wording.ts';
 import { About } from './about.tsx';
 import { Legend } from './legend.tsx';
 import { PoolMap } from './map.tsx';
@@ -25,8 +25,7 @@ export function App({ source, mode }: { readonly source: Source; readonly mode: 
     redraw();
   };
   const player = source instanceof Player ? source : undefined;
-  const { problem, pictures } = source;
-  const view = inPlainWords(source.view);
+  const { problem, pictures, view } = source;
   const selected = selectedOf(view, chosen);
 
   useEffect(() => source.follow(redraw), [source]);
@@ -132,10 +131,10 @@ function Header({ mode, problem, view }: HeaderProperties): JSX.Element {
 function Totals({ view }: { readonly view: PoolView }): JSX.Element {
   return (
     <dl class="totals">
-      {view.totals.map(([name, value]) => (
-        <div key={name}>
-          <dt>{totalLabel(name, value)}</dt>
-          <dd>{value}</dd>
+      {view.totals.map((total) => (
+        <div key={total.of}>
+          <dt>{totalLabel(total)}</dt>
+          <dd>{totalValue(total)}</dd>
         </div>
       ))}
     </dl>

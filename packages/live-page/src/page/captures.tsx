@@ -121,7 +121,8 @@ function shown(decoded: DecodedMessage, number: number, atMs: number): SentMessa
     element: '',
     kind: protocol === 'asap' ? 'ASAP' : protocol === 'enrp' ? 'ENRP' : 'data',
     details: () => ({
-      text: `${type} ${message === undefined ? error.text : messageText(message)} (packet ${frame})`,
+      type,
+      content: `${message === undefined ? error.text : messageText(message)} (packet ${frame})`,
       bytes: data,
     }),
   };

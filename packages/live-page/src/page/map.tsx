@@ -1,7 +1,7 @@
 import type { JSX, RefObject } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { counted } from '../events.ts';
 import type { ComponentView, PoolView } from '../view.ts';
+import { activityText, counted, nouns, titleNoun, titleOf } from '../wording.ts';
 import { colourOf } from './colours.ts';
 import { roles } from './legend.tsx';
 import { Lines, Marks } from './lines.tsx';
@@ -110,8 +110,6 @@ interface GroupProperties extends Pick<MapProperties, 'selected' | 'onSelect'> {
   readonly filter: string;
 }
 
-const nouns = { registrar: 'registrar', element: 'server', user: 'client' } as const;
-
 function Group({ members, areCells, filter, selected, onSelect }: GroupProperties): JSX.Element {
   const shown = filter === '' ? members : members.filter((member) => textOf(member).includes(filter));
   const failed = members.filter(({ state }) => state !== 'works').length;
@@ -160,11 +158,12 @@ function idleText(members: readonly ComponentView[]): string {
     .join('');
 }
 
-function textOf({ name, title, detail, pool, machine, server }: ComponentView): string {
+function textOf(component: ComponentView): string {
+  const { name, activity, pool, machine, server } = component;
   return [
     name,
-    title,
-    detail,
+    titleOf(component),
+    activityText(activity),
     pool,
     machine,
     server?.host,
@@ -188,7 +187,7 @@ interface ComponentProperties {
 }
 
 function Component({ component, isCell, isOwned, isSelected, onSelect }: ComponentProperties): JSX.Element {
-  const { name, title, kind, detail, state, load, server } = component;
+  const { name, kind, activity, state, load, server } = component;
   // Colours tell the painters of a picture apart. In a real network they would look like states.
   const isColoured = kind === 'element' && !isCell && server === undefined;
   const look = server === undefined ? state : `server ${server.state}${server.trouble ? ' troubled' : ''}`;
@@ -207,9 +206,9 @@ function Component({ component, isCell, isOwned, isSelected, onSelect }: Compone
       onClick={() => onSelect(name)}
       style={isColoured ? { '--colour': colourOf(name) } : {}}
     >
-      {isCell ? name : <Title title={title} name={name} />}
+      {isCell ? name : <Title component={component} />}
       {!isCell && server !== undefined && <span>{`${server.host} ${server.version}`}</span>}
-      {!isCell && <span class="detail">{detail}</span>}
+      {!isCell && <span class="detail">{activityText(activity)}</span>}
       {!isCell && server !== undefined && <ServerFacts server={server} />}
       {load !== undefined && <i style={{ transform: `scaleX(${load.toFixed(2)})` }} />}
     </button>
@@ -217,12 +216,13 @@ function Component({ component, isCell, isOwned, isSelected, onSelect }: Compone
 }
 
 /** A phone has room only for the `A` of `Server A`. */
-function Title({ title, name }: Pick<ComponentView, 'title' | 'name'>): JSX.Element {
-  if (!title.endsWith(` ${name}`)) return <strong>{title}</strong>;
+function Title({ component }: { readonly component: ComponentView }): JSX.Element {
+  const noun = titleNoun(component);
+  if (noun === undefined) return <strong>{titleOf(component)}</strong>;
   return (
     <strong>
-      <b class="noun">{title.slice(0, -name.length)}</b>
-      {name}
+      <b class="noun">{noun} </b>
+      {component.name}
     </strong>
   );
 }

@@ -1,7 +1,9 @@
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import { moodOf } from '../events.ts';
 import type { SentMessage } from '../scene/world-log.ts';
 import type { ComponentView, Deed, Note, Verb } from '../view.ts';
+import { activityText, sentenceOf, titleOf } from '../wording.ts';
 import { CaptureButtons } from './captures.tsx';
 import type { OpenCapture } from './captures.tsx';
 import type { PlayedWorld } from './player.ts';
@@ -37,13 +39,13 @@ interface SelectedProperties {
 export function SelectedControls({ selected, onDeeds }: SelectedProperties): JSX.Element {
   return (
     <div class="buttons">
-      <strong>{selected.title}</strong>
+      <strong>{titleOf(selected)}</strong>
       {buttonsFor(selected).map(({ verb, label, key }) => (
         <button key={verb} type="button" onClick={() => onDeeds([{ verb, who: selected.name }])}>
           {label} <kbd>{key}</kbd>
         </button>
       ))}
-      <span>{selected.detail}</span>
+      <span>{activityText(selected.activity)}</span>
       {selected.server !== undefined && <small>{aboutText(selected)}</small>}
     </div>
   );
@@ -84,9 +86,9 @@ export function Notes({ notes, beganAtMs }: NotesProperties): JSX.Element {
         {notes
           .slice(-shownNotes)
           .reverse()
-          .map(({ atMs, who, title = who, mood, text }, index) => (
-            <li key={index} class={mood}>
-              <time>{timeOf(atMs)}</time> <b>{title}</b> {text}
+          .map(({ atMs, who, title = who, event }, index) => (
+            <li key={index} class={moodOf(event)}>
+              <time>{timeOf(atMs)}</time> <b>{title}</b> {sentenceOf(event)}
             </li>
           ))}
       </ol>
@@ -147,7 +149,7 @@ function MessageList({ messages, onOpen }: MessageListProperties): JSX.Element {
         <li key={message.number}>
           <button type="button" onClick={() => onOpen(message)}>
             <time>{(message.atMs / 1_000).toFixed(2)}</time> {message.from} → {message.to}{' '}
-            {message.details().text.split(' ', 1)[0]}
+            {message.details().type}
           </button>
         </li>
       ))}
@@ -162,7 +164,7 @@ function OpenMessage({
   readonly message: SentMessage;
   readonly onClose: () => void;
 }): JSX.Element {
-  const { text, bytes } = message.details();
+  const { type, content, bytes } = message.details();
   return (
     <div class="message">
       <button type="button" onClick={onClose} aria-label="Close the message">
@@ -171,7 +173,9 @@ function OpenMessage({
       <p>
         {message.kind}, {message.from} → {message.to}, {bytes.length} bytes
       </p>
-      <p>{text}</p>
+      <p>
+        {type} {content}
+      </p>
       <pre tabIndex={0}>{hexDump(bytes)}</pre>
     </div>
   );

@@ -41,7 +41,7 @@ export class RemotePool implements Source {
     let timer = 0;
     let events: EventSource;
     const connect = (): void => {
-      events = new EventSource(`events${this.#query}`);
+      events = new EventSource(`views${this.#query}`);
       events.onmessage = ({ data }) => {
         const view: unknown = JSON.parse(String(data));
         if (!isPoolView(view)) return;
@@ -79,7 +79,11 @@ export class RemotePool implements Source {
       () => 'the command cannot be reached',
     );
     if (answer === undefined) return;
-    const refusal: Note = { atMs: this.#view.nowMs, who: deed.who, mood: 'bad', text: answer.trim() };
+    const refusal: Note = {
+      atMs: this.#view.nowMs,
+      who: deed.who,
+      event: { type: 'remark', mood: 'bad', text: answer.trim() },
+    };
     this.#refusals = [...this.#refusals, refusal].slice(-keptRefusals);
     this.#onNews();
   }
@@ -88,7 +92,7 @@ export class RemotePool implements Source {
 /** A server keeps its place on the map when it falls sick. */
 function withUnfit(view: PoolView): PoolView {
   if (view.unfit === undefined) return view;
-  const placeOf = ({ kind, pool, title }: ComponentView): string =>
+  const placeOf = ({ kind, pool, name, title = name }: ComponentView): string =>
     kind === 'element' ? `${pool ?? ''}\0${title}` : '';
   const components = [...view.components, ...view.unfit].sort(
     (one, other) => Number(placeOf(one) > placeOf(other)) - Number(placeOf(one) < placeOf(other)),

@@ -16,10 +16,6 @@ export function kindOf(name: string): Kind {
   return elementLetters.includes(name) ? 'element' : 'user';
 }
 
-export function titleOf(name: string): string {
-  return { registrar: `Registrar ${name.slice(1)}`, element: `Element ${name}`, user: name }[kindOf(name)];
-}
-
 export function idOf(name: string): number {
   const registrar = registrarNames.findIndex((other) => other === name);
   return registrar >= 0 ? firstRegistrarId + registrar : firstElementId + elementLetters.indexOf(name);

@@ -1,8 +1,7 @@
 import type { PoolProcess } from '@rserpool/virtual-network';
-import { counted, elementDetail } from '../events.ts';
 import { isMidTile } from '../pictures.ts';
 import type { ComponentView, PoolView, Verb } from '../view.ts';
-import { elementNames, idOf, kindOf, registrarNames, titleOf, userNames } from './cast.ts';
+import { elementNames, idOf, kindOf, registrarNames, userNames } from './cast.ts';
 import type { Scene } from './scene.ts';
 import type { WorldLog } from './world-log.ts';
 
@@ -19,7 +18,7 @@ export function viewOf(scene: Scene): PoolView {
   return {
     nowMs: scene.nowMs,
     components: [...registrarNames, ...elementNames, ...userNames].map((name) => {
-      const named = { name, title: titleOf(name), kind: kindOf(name) };
+      const named = { name, kind: kindOf(name) };
       const tiles = scene.pictures.get(name)?.tiles ?? [];
       const elementIds = tiles.map(({ elementId }) => elementId);
       const component = componentOf(named, scene.process(name), scene.log, elementIds);
@@ -29,11 +28,11 @@ export function viewOf(scene: Scene): PoolView {
     }),
     notes: scene.log.notes,
     totals: [
-      ['parts', String(parts)],
-      ['pictures', String(pictures)],
-      ['points lost', String(missingPoints)],
-      ['sessions moved', String(moved)],
-      ['longest pause', `${longestPauseMs} ms`],
+      { of: 'parts', count: parts },
+      { of: 'pictures', count: pictures },
+      { of: 'lost-points', count: missingPoints },
+      { of: 'moved-sessions', count: moved },
+      { of: 'longest-pause', durationMs: longestPauseMs },
     ],
   };
 }
@@ -48,15 +47,15 @@ export function componentOf(
   log: WorldLog,
   elementIds: readonly (number | undefined)[],
 ): ComponentView {
-  if (process === undefined) return { ...named, detail: 'off', state: 'off', verbs: ['start'] };
+  if (process === undefined) return { ...named, activity: { type: 'off' }, state: 'off', verbs: ['start'] };
   if (process.node.suspended)
-    return { ...named, detail: 'hangs', state: 'hangs', verbs: ['kill', 'unplug', 'wake'] };
+    return { ...named, activity: { type: 'hangs' }, state: 'hangs', verbs: ['kill', 'unplug', 'wake'] };
   const verbs: readonly Verb[] = ['kill', 'unplug', 'hang'];
   const component = { ...named, state: 'works', verbs } as const;
   if (process.kind === 'registrar') {
     const { handlespace, id } = process.engine;
-    const detail = `knows ${handlespace.elementCount}, home of ${handlespace.ownedCount(id)}`;
-    return { ...component, detail };
+    const [listed, watched] = [handlespace.elementCount, handlespace.ownedCount(id)];
+    return { ...component, activity: { type: 'watches', listed, watched } };
   }
   if (process.kind === 'element') {
     const count = process.service.sessionCount;
@@ -66,7 +65,9 @@ export function componentOf(
     const isHomeThere = home !== undefined && process.world.process(home) !== undefined;
     return {
       ...component,
-      detail: process.engine.acceptsSessions ? elementDetail(count, home) : 'has left the pool',
+      activity: process.engine.acceptsSessions
+        ? { type: 'serves', sessions: count, home }
+        : { type: 'deregistered' },
       load: Math.min(count / fullSessions, 1),
       verbs: [...verbs, 'drain'],
       ...(isHomeThere && { home }),
@@ -78,5 +79,5 @@ export function componentOf(
     if (element !== undefined) sessions[element] = (sessions[element] ?? 0) + 1;
   }
   const count = Object.values(sessions).reduce((sum, some) => sum + some, 0);
-  return { ...component, detail: counted(count, 'session'), sessions };
+  return { ...component, activity: { type: 'uses', sessions: count }, sessions };
 }

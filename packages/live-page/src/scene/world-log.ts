@@ -33,12 +33,19 @@ export interface SentMessage {
   /** ASAP and ENRP are for registrars; data and state cookies are for sessions. */
   readonly kind: 'ASAP' | 'ENRP' | 'data' | 'cookie';
   /** Made only when somebody looks. */
-  readonly details: () => { readonly text: string; readonly bytes: Uint8Array };
+  readonly details: () => MessageWords & { readonly bytes: Uint8Array };
+}
+
+interface MessageWords {
+  /** Such as `registration`. */
+  readonly type: string;
+  /** Its fields, or why they cannot be read. */
+  readonly content: string;
 }
 
 const keptMessages = 400;
 
-/** The latest of what happened in a world, in sentences, and its latest messages. */
+/** The latest of what happened in a world, and its latest messages. */
 export class WorldLog extends EventLog implements WorldObserver {
   readonly messages: SentMessage[] = [];
   readonly #world: PoolWorld;
@@ -59,6 +66,11 @@ export class WorldLog extends EventLog implements WorldObserver {
 
   elementName(id: number | undefined): string | undefined {
     return id === undefined ? undefined : this.#elements.get(id);
+  }
+
+  /** Of every registrar and element that has run so far. */
+  get namesById(): ReadonlyMap<number, string> {
+    return new Map([...this.#registrars, ...this.#elements]);
   }
 
   /** What was sent at that time or later, latest first. */
@@ -92,18 +104,18 @@ export class WorldLog extends EventLog implements WorldObserver {
   }
 
   onAsapSent(by: WorldProcess, to: MessageTransport, message: AsapMessage): void {
-    this.#sent('ASAP', by, to, () => ({ text: this.#textOf(message), bytes: encodeAsap(message, 'rfc') }));
+    this.#sent('ASAP', by, to, () => ({ ...this.#wordsOf(message), bytes: encodeAsap(message, 'rfc') }));
   }
 
   onEnrpSent(by: WorldProcess, to: MessageTransport, message: EnrpMessage): void {
-    this.#sent('ENRP', by, to, () => ({ text: this.#textOf(message), bytes: encodeEnrp(message, 'rfc') }));
+    this.#sent('ENRP', by, to, () => ({ ...this.#wordsOf(message), bytes: encodeEnrp(message, 'rfc') }));
   }
 
   onSessionMessageSent(by: WorldProcess, to: MessageTransport, message: Message): void {
     const isControl = message.payloadProtocolId === PayloadProtocol.asap;
     const controlKind = message.data[0] === asapMessages.error.code ? 'ASAP' : 'cookie';
     const kind = isControl ? controlKind : 'data';
-    this.#sent(kind, by, to, () => ({ text: this.#sessionText(message), bytes: message.data }));
+    this.#sent(kind, by, to, () => ({ ...this.#sessionWords(message), bytes: message.data }));
   }
 
   #sent(
@@ -120,19 +132,20 @@ export class WorldLog extends EventLog implements WorldObserver {
   }
 
   /** With names for identifiers and addresses. */
-  #textOf(message: AsapMessage | EnrpMessage | FractalMessage): string {
-    const text = messageText(message, {
+  #wordsOf(message: AsapMessage | EnrpMessage | FractalMessage): MessageWords {
+    const content = messageText(message, {
       idText: (id, field) =>
         (field === 'elementId' ? this.elementName(id) : this.registrarName(id)) ?? idText(id),
       addressText: (address) => this.#world.nameOf(address),
     });
-    return `${isSessionNotice(message) ? 'session-notice' : message.type} ${text}`;
+    return { type: isSessionNotice(message) ? 'session-notice' : message.type, content };
   }
 
-  #sessionText({ payloadProtocolId, data }: Message): string {
-    if (payloadProtocolId !== PayloadProtocol.asap && payloadProtocolId !== fractalPpid) return 'data';
+  #sessionWords({ payloadProtocolId, data }: Message): MessageWords {
+    if (payloadProtocolId !== PayloadProtocol.asap && payloadProtocolId !== fractalPpid)
+      return { type: 'data', content: '' };
     const decoded = payloadProtocolId === fractalPpid ? decodeFractal(data) : decodeAsap(data);
-    return decoded.ok ? this.#textOf(decoded.message) : decoded.error.text;
+    return decoded.ok ? this.#wordsOf(decoded.message) : { type: 'malformed', content: decoded.error.text };
   }
 }
 

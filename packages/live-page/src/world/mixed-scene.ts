@@ -1,8 +1,11 @@
 import { CaptureWriter } from '@rserpool/capture';
 import { MixedRun } from '@rserpool/testkit/mixed-world';
+import type { PoolEvent } from '../events.ts';
 import { componentOf } from '../scene/scene-view.ts';
 import { WorldLog } from '../scene/world-log.ts';
 import type { ComponentView, PoolView } from '../view.ts';
+
+type LinkChange = Extract<PoolEvent, { type: 'link' }>['change'];
 
 const keptPacketBytes = 30 * 1024 * 1024;
 
@@ -22,16 +25,9 @@ export class MixedScene {
     this.log = log;
     // Before the invariants, so that the log has the message that violates one.
     world.observers.unshift(log, {
-      onFault: (host, what) => log.note(host, 'plain', what),
-      onLink: (change, from, to, oneWay) => {
-        const cut = oneWay ? 'cannot send to' : 'is cut off from';
-        const start = change === 'cut' ? cut : 'is connected again to';
-        // A host that is cut off from all others gets one note.
-        const last = log.notes.at(-1);
-        const isOneMore = last?.atMs === log.nowMs && last.who === from && last.text.startsWith(start);
-        if (isOneMore) log.notes.pop();
-        log.note(from, 'plain', isOneMore ? `${last.text}, ${to}` : `${start} ${to}`);
-      },
+      onFault: (host, text) => log.add(host, { type: 'remark', mood: 'plain', text }),
+      onLink: (change, from, to, oneWay) =>
+        this.#noteLink(from, change === 'cut' && oneWay ? 'cut-one-way' : change, to),
     });
     if (world.fidelity !== 'typed') {
       const packets = new CaptureWriter(keptPacketBytes);
@@ -52,9 +48,9 @@ export class MixedScene {
       components: hosts.map((name) => this.#componentOf(name)),
       notes: this.log.notes,
       totals: [
-        ['seed', String(world.clock.seed)],
-        ['fidelity', plan.fidelity],
-        ['events', String(world.clock.eventsRun)],
+        { of: 'seed', text: String(world.clock.seed) },
+        { of: 'fidelity', text: plan.fidelity },
+        { of: 'events', count: world.clock.eventsRun },
       ],
     };
   }
@@ -65,7 +61,10 @@ export class MixedScene {
       this.#isOver = this.#run.advanceTo(timeMs);
     } catch (error) {
       this.#isOver = true;
-      this.log.note('FAILURE', 'bad', this.#withNames(String(error)));
+      // Invariants name registrars and elements by identifier, and the map by host.
+      const names = Array.from(this.log.namesById, ([id, name]) => `${id} is ${name}`);
+      this.log.add('Identifiers', { type: 'remark', mood: 'plain', text: names.sort().join(', ') });
+      this.log.add('FAILURE', { type: 'remark', mood: 'bad', text: String(error) });
     }
   }
 
@@ -73,12 +72,14 @@ export class MixedScene {
     // Visitors only watch: another world would not have this violation.
   }
 
-  /** Names instead of the identifiers of registrars and elements. */
-  #withNames(text: string): string {
-    return text.replaceAll(/\d{6,}/g, (digits) => {
-      const id = Number(digits);
-      return this.log.registrarName(id) ?? this.log.elementName(id) ?? digits;
-    });
+  /** A host that is cut off from all others gets one note. */
+  #noteLink(from: string, change: LinkChange, to: string): void {
+    const { notes, nowMs } = this.log;
+    const last = notes.at(-1);
+    const event = last?.atMs === nowMs && last.who === from ? last.event : undefined;
+    const isOneMore = event?.type === 'link' && event.change === change;
+    if (isOneMore) notes.pop();
+    this.log.add(from, { type: 'link', change, hosts: isOneMore ? [...event.hosts, to] : [to] });
   }
 
   #componentOf(name: string): ComponentView {

@@ -47,12 +47,12 @@ export function networkView(watch: NetworkWatch, board: StatusBoard): PoolView {
     unfit: all.filter(([, { element }]) => !isFit(element)).map(viewOf),
     notes: watch.events.notes,
     totals: [
-      ['registrars', `${working} of ${watch.registrars.length}`],
-      ['pools', String(new Set(fit.map(([, { pool }]) => pool)).size)],
-      ['elements', String(fit.length)],
-      ...(board.size === 0 ? [] : [['users', String(users.length)] as const]), // nobody reports: unknown
-      ...stateCounts(servers).map(([state, count]) => [state, String(count)] as const),
-      ...(expiry === undefined ? [] : [['first certificate expiry', expiry] as const]),
+      { of: 'registrars', count: watch.registrars.length, working },
+      { of: 'pools', count: new Set(fit.map(([, { pool }]) => pool)).size },
+      { of: 'servers', count: fit.length },
+      ...(board.size === 0 ? [] : [{ of: 'clients', count: users.length } as const]), // nobody reports: unknown
+      ...stateCounts(servers).map(([state, count]) => ({ of: state, count })),
+      ...(expiry === undefined ? [] : [{ of: 'first-expiry', text: expiry } as const]),
     ],
   };
 }
@@ -65,7 +65,8 @@ function registrarView(
   return {
     ...{ name, kind: 'registrar', verbs: [] },
     title: id === undefined ? name : `${name} ${idText(id)}`,
-    detail: state === 'off' ? `${at} does not answer` : `${at}, home of ${elements}`,
+    activity:
+      state === 'off' ? { type: 'silent', address: at } : { type: 'watches', address: at, watched: elements },
     state: state === 'off' ? 'off' : 'works',
   };
 }
@@ -83,7 +84,7 @@ function elementView(
   const load = report?.workload === undefined ? loadOf(policy) : report.workload / fullWorkload;
   const texts = descriptionTexts(element);
   const ownCount = watch.messageSessionsOf(element) ?? description?.sessions;
-  const activity =
+  const status =
     report === undefined
       ? `${address}${sessions > 0 ? `, ${sessionsText(sessions)}` : ''}`
       : printable(report.status);
@@ -95,7 +96,7 @@ function elementView(
     pool,
     policy: policy.name === 'other' ? policyText(policy) : policy.name,
     title: idText(elementId),
-    detail: state === 'serving' ? activity : `${texts.stateText}, ${activity}`,
+    activity: { type: 'status', text: state === 'serving' ? status : `${texts.stateText}, ${status}` },
     server: {
       ...texts,
       state,
@@ -125,6 +126,6 @@ function userView(
   return {
     ...{ name: `U${sender.object.toString(16)}`, kind: 'user', state: 'works', verbs: [], sessions },
     title: printable(location),
-    detail: printable(status),
+    activity: { type: 'status', text: printable(status) },
   };
 }
