@@ -15,10 +15,12 @@ export interface CaptureNote {
   /** Number of the packet, as in {@link CapturedPacket}; undefined if the note is about the file. */
   readonly frame: number | undefined;
   readonly text: string;
+  /** The same for notes that differ only in their numbers. A capture can cause millions of notes, but few kinds. */
+  readonly kind: string;
 }
 
-/** Adds a note about the file or one of its packets. */
-export type Note = (text: string) => void;
+/** Adds a note about the file or one of its packets. @param kind is needed if the text has numbers that vary */
+export type Note = (text: string, kind?: string) => void;
 
 /** For reading numbers in either byte order. It throws for an offset out of range, so check lengths first. */
 export function dataView(bytes: Uint8Array): DataView {

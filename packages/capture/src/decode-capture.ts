@@ -85,7 +85,7 @@ export class CaptureDecoder {
     const content = this.#content(captured);
     if (content.error !== undefined && isFromDraft(captured, content.error)) {
       const text = 'messages in the format of drafts before RFC 5354 are skipped';
-      this.#onNote?.({ frame: captured.frame, text });
+      this.#onNote?.({ frame: captured.frame, text, kind: 'draft-format' });
       return [];
     }
     return [{ time: isoTime(timeNs), ...rest, ...content }];

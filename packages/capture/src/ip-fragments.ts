@@ -50,7 +50,8 @@ export class IpFragments {
 
   /** Adds a note about datagrams that are still incomplete. */
   finish(note: Note): void {
-    if (this.#pending.size > 0) note(`${this.#pending.size} IP datagrams lack fragments`);
+    if (this.#pending.size > 0)
+      note(`${this.#pending.size} IP datagrams lack fragments`, 'ip-fragments-missing');
   }
 
   #open(key: string, protocol: number, note: Note): PendingDatagram {

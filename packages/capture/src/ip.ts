@@ -31,7 +31,7 @@ export function readIp(data: Uint8Array, note: Note): IpPacket | undefined {
   const version = (data[0] ?? 0) >> 4;
   if (version === 4) return readIpv4(data, note);
   if (version === 6) return readIpv6(data, note);
-  note(`IP version ${version}, expected 4 or 6`);
+  note(`IP version ${version}, expected 4 or 6`, 'ip-version');
   return undefined;
 }
 
@@ -128,7 +128,7 @@ function extensionBytes(header: number, lengthField: number): number | undefined
 
 function noteTruncation(announcedBytes: number, capturedBytes: number, note: Note): void {
   if (announcedBytes > capturedBytes)
-    note(`IP packet truncated: ${announcedBytes} bytes announced, ${capturedBytes} captured`);
+    note(`IP packet truncated: ${announcedBytes} bytes announced, ${capturedBytes} captured`, 'ip-truncated');
 }
 
 export function ipv4Text(address: Uint8Array): string {

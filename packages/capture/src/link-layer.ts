@@ -32,7 +32,10 @@ export function networkPacket(packet: CapturedPacket, note: Note): Uint8Array | 
     case 276: // LINUX_SLL2
       return typed(data, 0, 20, note);
     default:
-      note(`link type ${linkType} is not supported: capture on an Ethernet or cooked ("any") interface`);
+      note(
+        `link type ${linkType} is not supported: capture on an Ethernet or cooked ("any") interface`,
+        'link-type',
+      );
       return undefined;
   }
 }

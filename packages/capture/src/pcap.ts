@@ -30,7 +30,7 @@ export function* readPcap(input: CaptureInput, note: Note): Generator<CapturedPa
     const header = yield* input.take(packetHeaderBytes);
     if (header.length === 0) return;
     if (header.length < packetHeaderBytes) {
-      note(`packet header at byte ${offset} truncated`);
+      note(`packet header at byte ${offset} truncated`, 'packet-header-truncated');
       return;
     }
     const view = dataView(header);
@@ -39,13 +39,19 @@ export function* readPcap(input: CaptureInput, note: Note): Generator<CapturedPa
     const timeNs = seconds * 1_000_000_000n + ticks * nanosecondsPerTick;
     const capturedBytes = view.getUint32(8, littleEndian);
     if (capturedBytes > maxBlockBytes) {
-      note(`packet at byte ${offset}: length ${capturedBytes} is wrong, the rest of the file is skipped`);
+      note(
+        `packet at byte ${offset}: length ${capturedBytes} is wrong, the rest of the file is skipped`,
+        'packet-length',
+      );
       return;
     }
     const data = yield* input.take(capturedBytes);
     yield { frame, timeNs, linkType, data };
     if (data.length < capturedBytes) {
-      note(`packet at byte ${offset} truncated: ${capturedBytes} bytes announced, ${data.length} left`);
+      note(
+        `packet at byte ${offset} truncated: ${capturedBytes} bytes announced, ${data.length} left`,
+        'packet-truncated',
+      );
       return;
     }
   }

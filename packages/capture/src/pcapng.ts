@@ -27,13 +27,13 @@ export function* readPcapng(input: CaptureInput, note: Note): Generator<Captured
       interfaces.push(readInterface(block, note));
     } else if (block.type === BlockType.obsoletePacket) {
       frame++;
-      note(`obsolete packet block at byte ${block.offset} skipped`);
+      note(`obsolete packet block at byte ${block.offset} skipped`, 'obsolete-block');
     } else if (block.type === BlockType.enhancedPacket || block.type === BlockType.simplePacket) {
       frame++;
       const read = block.type === BlockType.enhancedPacket ? readEnhancedPacket : readSimplePacket;
       const packet = read(block, interfaces, frame);
       if (packet === undefined)
-        note(`packet block at byte ${block.offset} truncated or without an interface`);
+        note(`packet block at byte ${block.offset} truncated or without an interface`, 'packet-block');
       else yield packet;
     }
   }
@@ -43,7 +43,7 @@ function readInterface(block: Block, note: Note): CaptureInterface {
   const { littleEndian, offset } = block;
   const body = dataView(block.body);
   if (body.byteLength < 8) {
-    note(`interface block at byte ${offset} truncated`);
+    note(`interface block at byte ${offset} truncated`, 'interface-block');
     return { linkType: -1, snapLengthBytes: 0, ticksPerSecond: 1n, offsetSeconds: 0n };
   }
   let resolution = microseconds;
@@ -137,7 +137,7 @@ export function* readBlocks(input: CaptureInput, note: Note): Generator<Block | 
     const start = yield* input.peek(blockOverheadBytes);
     if (start.length === 0) return;
     if (start.length < blockOverheadBytes) {
-      note(`block at byte ${offset} truncated`);
+      note(`block at byte ${offset} truncated`, 'block-header-truncated');
       return;
     }
     const view = dataView(start);
@@ -145,19 +145,25 @@ export function* readBlocks(input: CaptureInput, note: Note): Generator<Block | 
     if (type === BlockType.section) {
       const order = sectionByteOrder(view);
       if (order === undefined) {
-        note(`section at byte ${offset} has an unknown byte order`);
+        note(`section at byte ${offset} has an unknown byte order`, 'byte-order');
         return;
       }
       littleEndian = order;
     }
     const length = view.getUint32(4, littleEndian);
     if (length < blockOverheadBytes || length % 4 !== 0 || length > maxBlockBytes) {
-      note(`block at byte ${offset}: length ${length} is wrong, the rest of the file is skipped`);
+      note(
+        `block at byte ${offset}: length ${length} is wrong, the rest of the file is skipped`,
+        'block-length',
+      );
       return;
     }
     const bytes = yield* input.take(length);
     if (bytes.length < length) {
-      note(`block at byte ${offset} truncated: ${length} bytes announced, ${bytes.length} left`);
+      note(
+        `block at byte ${offset} truncated: ${length} bytes announced, ${bytes.length} left`,
+        'block-truncated',
+      );
       return;
     }
     yield { type, offset, littleEndian, body: bytes.subarray(8, -4) };

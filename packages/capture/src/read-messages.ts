@@ -68,7 +68,7 @@ export class MessageReader {
   }
 
   #noteFor(frame: number | undefined): Note {
-    return (text) => this.#onNote({ frame, text });
+    return (text, kind = text) => this.#onNote({ frame, text, kind });
   }
 
   #messages(packet: CapturedPacket): CapturedMessage[] {

@@ -47,7 +47,7 @@ export class SctpMessages {
   /** Adds a note about messages that are still incomplete. */
   finish(note: Note): void {
     if (this.#fragments.size > 0)
-      note(`${this.#fragments.size} fragments belong to incomplete SCTP messages`);
+      note(`${this.#fragments.size} fragments belong to incomplete SCTP messages`, 'sctp-fragments-missing');
   }
 
   /**

@@ -64,7 +64,10 @@ export function readSctp(packet: Uint8Array, note: Note): SctpPacket | undefined
     const type = view.getUint8(offset);
     const length = view.getUint16(offset + 2);
     if (length < chunkHeaderBytes || offset + length > packet.length) {
-      note(`SCTP chunk truncated: ${length} bytes announced, ${packet.length - offset} left`);
+      note(
+        `SCTP chunk truncated: ${length} bytes announced, ${packet.length - offset} left`,
+        'sctp-chunk-truncated',
+      );
       break;
     }
     if (type === ChunkType.data && length > dataHeaderBytes)

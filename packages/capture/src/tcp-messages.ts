@@ -75,7 +75,7 @@ export class TcpMessages {
     let frame = direction.decoder?.next();
     while (frame !== undefined) {
       if (frame.type === 'malformed') {
-        if (direction.framed) note(`TCP framing: ${frame.text}`);
+        if (direction.framed) note(`TCP framing: ${frame.text}`, `tcp-framing-${frame.code}`);
         direction.decoder = undefined;
         break;
       }

@@ -20,7 +20,7 @@ export function readUdp(payload: Uint8Array, note: Note): UdpDatagram | undefine
   const view = dataView(payload);
   const length = view.getUint16(4);
   if (length < headerBytes || length > payload.length) {
-    note(`UDP datagram truncated: ${length} bytes announced, ${payload.length} captured`);
+    note(`UDP datagram truncated: ${length} bytes announced, ${payload.length} captured`, 'udp-truncated');
     return undefined;
   }
   const data = payload.subarray(headerBytes, length);

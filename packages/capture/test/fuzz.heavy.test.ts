@@ -1,5 +1,6 @@
 import { encodeControlFrame, writeDataHeader } from '@rserpool/wire';
 import { expect, test } from 'vitest';
+import type { CaptureNote } from '../src/captured-packet.ts';
 import { decodeCapture } from '../src/decode-capture.ts';
 import { PcapngBlocks, pcap } from './support/capture-file.ts';
 import {
@@ -92,8 +93,11 @@ test.each(Object.entries(captures))(
     const random = randomNumbers(0x5eed);
     let messages = 0;
     let notes = 0;
-    const onNote = (): void => {
+    const kindsByPattern = new Map<string, Set<string>>();
+    const onNote = ({ text, kind }: CaptureNote): void => {
       notes++;
+      const pattern = text.replaceAll(/\b\d+\b/g, ''); // not the 4 of IPv4
+      kindsByPattern.set(pattern, (kindsByPattern.get(pattern) ?? new Set<string>()).add(kind));
     };
     for (let run = 0; run < 5_000; run++) {
       let changed: Uint8Array = Uint8Array.from(capture);
@@ -109,5 +113,7 @@ test.each(Object.entries(captures))(
     }
     expect(messages).toBeGreaterThan(5_000);
     expect(notes).toBeGreaterThan(5_000);
+    // Notes that differ only in their numbers are of one kind.
+    expect([...kindsByPattern].filter(([, kinds]) => kinds.size > 1)).toEqual([]);
   },
 );

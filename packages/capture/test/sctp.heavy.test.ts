@@ -186,7 +186,7 @@ test.each([
 ])('%s gives a note', (_, bytes, note) => {
   const { messages, notes } = readIpv4([ipv4(ipSctp, bytes)]);
   expect(messages).toEqual([]);
-  expect(notes).toEqual([{ frame: 1, text: expect.stringContaining(note) as string }]);
+  expect(notes).toMatchObject([{ frame: 1, text: expect.stringContaining(note) as string }]);
 });
 
 test('chunks before a broken one are read', () => {

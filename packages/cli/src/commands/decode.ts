@@ -110,8 +110,7 @@ class NoteLog {
     return kind?.note;
   }
 
-  add({ frame, text }: CaptureNote): void {
-    const kind = text.replaceAll(/\d+/g, '');
+  add({ frame, text, kind }: CaptureNote): void {
     const known = this.#kinds.get(kind);
     if (known !== undefined) {
       known.times++;

@@ -81,12 +81,12 @@ function save(name: string, bytes: Uint8Array<ArrayBuffer>): void {
 async function readCapture(file: File): Promise<OpenCapture> {
   const messages: SentMessage[] = [];
   const notes = new Map<string, string>();
-  const note = (text: string): void => {
-    notes.set(text.replaceAll(/\d+/g, ''), text); // one of each kind
-  };
+  const note = (text: string, kind = text): void => void notes.set(kind, text); // one of each kind
   try {
     let beganMs: number | undefined;
-    for (const message of decodeCapture(await bytesOf(file), { onNote: ({ text }) => note(text) })) {
+    for (const message of decodeCapture(await bytesOf(file), {
+      onNote: ({ text, kind }) => note(text, kind),
+    })) {
       if (messages.length === mostMessages) {
         note(`only the first ${mostMessages} messages are shown, and "rserpool decode" prints all`);
         break;
