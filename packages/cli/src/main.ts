@@ -27,9 +27,9 @@ export async function main(argv: readonly string[]): Promise<number> {
       return error.exitCode === 0 ? ExitCode.ok : ExitCode.usage;
     }
     const errorCode = exitCodeOf(error);
-    const text = errorText(error);
-    printError(text);
-    if (errorCode === ExitCode.noRegistrar && !text.includes('rserpool registrar'))
+    printError(errorText(error));
+    // The errors of clients and servers give this advice themselves, where it applies.
+    if (errorCode === ExitCode.noRegistrar && error instanceof OperationError)
       printError('is a registrar running? To start one: rserpool registrar');
     return errorCode;
   }

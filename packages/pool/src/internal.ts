@@ -69,3 +69,4 @@ export { misspeltVariableTexts, warnAboutMisspeltVariables } from './options/mis
 export { credentialStateKey, whyNoStateKey } from './security/credential-files.ts';
 export { deferred, never, spread, waitAtMost } from './waiting.ts';
 export type { Deferred } from './waiting.ts';
+export { textWithoutCode } from './rserpool-error.ts';

@@ -39,6 +39,9 @@ export const ErrorCode = {
 /** One of the values of {@link ErrorCode}. */
 export type ErrorCode = (typeof ErrorCode)[keyof typeof ErrorCode];
 
+/** Not a property, which would become a part of the published class. */
+const texts = new WeakMap<RSerPoolError, string>();
+
 /**
  * An error of configuration, service discovery or the message API. Branch on `code`, because the wording of messages can change.
  * `cause` holds the underlying error, if there is one. Failed remote calls reject with a `CallError` instead.
@@ -64,6 +67,7 @@ export class RSerPoolError extends Error {
   constructor(code: ErrorCode, message: string, options?: { cause?: unknown }) {
     super(`[${code}] ${message}`, options);
     this.code = code;
+    texts.set(this, message);
   }
 
   /** Also the errors of another copy or release of the package are instances, but not of a subclass. @internal */
@@ -91,4 +95,9 @@ export class RSerPoolError extends Error {
       return new RSerPoolError(ErrorCode.invalidArgument, text, { cause: thrown });
     return new RSerPoolError(ErrorCode.internal, text, { cause: thrown });
   }
+}
+
+/** The message of an error as its constructor got it, for a command that reports the code through its exit code. */
+export function textWithoutCode(error: RSerPoolError): string {
+  return texts.get(error) ?? error.message; // another copy of the package has made it
 }

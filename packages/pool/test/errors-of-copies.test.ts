@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { RSerPoolError } from '../src/index.ts';
+import { textWithoutCode } from '../src/rserpool-error.ts';
 
 const copy = '../src/rserpool-error.ts?copy';
 const { RSerPoolError: Copy } = (await import(copy)) as { RSerPoolError: typeof RSerPoolError };
@@ -10,6 +11,11 @@ test("two copies of the package know each other's RSerPoolError, and keep its co
   expect(foreign instanceof RSerPoolError).toBe(true);
   expect(RSerPoolError.from(foreign)).toBe(foreign);
   expect(new RSerPoolError('timeout', 'too late') instanceof Copy).toBe(true);
+});
+
+test('the text of an error has no code, unless another copy has made it', () => {
+  expect(textWithoutCode(new RSerPoolError('timeout', 'too late'))).toBe('too late');
+  expect(textWithoutCode(new Copy('timeout', 'too late'))).toBe('[timeout] too late');
 });
 
 test('other values are no RSerPoolError, and a subclass knows only its own', () => {

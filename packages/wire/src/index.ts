@@ -31,7 +31,13 @@ export {
   poolHandleText,
 } from './parameters/pool-handle.ts';
 export type { PoolHandle } from './parameters/pool-handle.ts';
-export { reasonText, serverStateOf, serverStates, serverStatus } from './parameters/server-state.ts';
+export {
+  reasonText,
+  serverStateOf,
+  serverStates,
+  serverStatus,
+  startedDrainedReason,
+} from './parameters/server-state.ts';
 export type { OutOfService, ServerState, ServerStatus } from './parameters/server-state.ts';
 export type { ServerInformation } from './parameters/server-information.ts';
 export { decodeTransports, encodeTransport } from './parameters/transport.ts';

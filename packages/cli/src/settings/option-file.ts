@@ -1,4 +1,5 @@
 import { readTextFile, RSerPoolError } from '@rserpool/pool';
+import { textWithoutCode } from '@rserpool/pool/internal';
 import { messageOf } from '@rserpool/runtime';
 import { CommandError, ExitCode } from '../exit-code.ts';
 
@@ -17,7 +18,7 @@ export function readOptionFile(
     return read(option, path);
   } catch (cause) {
     if (!(cause instanceof RSerPoolError)) throw cause;
-    throw new CommandError(ExitCode.usage, cause.message.replace(`[${cause.code}] `, ''), { cause });
+    throw new CommandError(ExitCode.usage, textWithoutCode(cause), { cause });
   }
 }
 

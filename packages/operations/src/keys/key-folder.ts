@@ -3,6 +3,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AccessRules } from '@rserpool/pool-engine';
 import { ErrorCode, RSerPoolError, credentialFiles, readAccessFile, readTextFile } from '@rserpool/pool';
+import { textWithoutCode } from '@rserpool/pool/internal';
 import { readTextSync } from '@rserpool/runtime/text';
 import { OperationError } from '../operation-error.ts';
 import {
@@ -137,7 +138,7 @@ function readText(option: string, path: string): string {
     return readTextFile(option, path);
   } catch (cause) {
     if (!(cause instanceof RSerPoolError)) throw cause;
-    throw new OperationError(cause.code, cause.message.replace(`[${cause.code}] `, ''), { cause });
+    throw new OperationError(cause.code, textWithoutCode(cause), { cause });
   }
 }
 

@@ -1,6 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ErrorCode } from '@rserpool/pool';
-import { hasLabels, serverName, type Labels, poolHandle, poolHandleText } from '@rserpool/wire';
+import {
+  hasLabels,
+  serverName,
+  type Labels,
+  poolHandle,
+  poolHandleText,
+  startedDrainedReason,
+} from '@rserpool/wire';
 import { OperationError } from '../operation-error.ts';
 import type { ServerEntry, RegistrarView } from './registrar-view.ts';
 import type { Order, Registrars } from './registrars.ts';
@@ -164,7 +171,7 @@ function haveReplacements(
 
 /** An operator's drain gives another reason. */
 function hasStartedDrained({ description }: ServerEntry): boolean {
-  return description?.reason?.startsWith('started drained') === true;
+  return description?.reason?.startsWith(startedDrainedReason) === true;
 }
 
 function haveSameHost(one: ServerEntry, other: ServerEntry): boolean {

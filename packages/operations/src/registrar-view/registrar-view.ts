@@ -64,7 +64,7 @@ export function byPoolHandle(a: PoolView, b: PoolView): number {
 
 /** Where users connect to. Whether registrars do the same matters only to `dump`. */
 export function userAddressText(transport: Transport): string {
-  return transportText(transport).replace('+control', '');
+  return transportText('use' in transport ? { ...transport, use: 'data' } : transport);
 }
 
 /** What a server says about itself, safe to print; empty where it says nothing. */

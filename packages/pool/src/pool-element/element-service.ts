@@ -1,6 +1,6 @@
 import type { PoolElementEvent } from '@rserpool/pool-engine';
 import { sleep } from '@rserpool/runtime';
-import { reasonText, serverStatus } from '@rserpool/wire';
+import { reasonText, serverStatus, startedDrainedReason } from '@rserpool/wire';
 import type { ElementDescription, Labels, ServerStatus, ServiceState } from '@rserpool/wire';
 import { wrongArgument } from '../options/check-options.ts';
 import { serverLabels } from '../options/labels.ts';
@@ -39,7 +39,7 @@ export class ElementService {
   readonly #takesOrders: boolean;
   #order: ServiceState;
   /** `drain --resume` recognises a restarted server by this text. */
-  #orderReason = 'started drained';
+  #orderReason = startedDrainedReason;
   /** What keeps a draining element from being drained. */
   #remainder = '';
   #sickness: string | undefined;

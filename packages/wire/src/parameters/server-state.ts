@@ -25,6 +25,9 @@ export interface ServerStatus {
   readonly reason: string;
 }
 
+/** Begins the reason of a server that no operator has drained. Messages have no other mark of that, so it must not change. */
+export const startedDrainedReason = 'started drained';
+
 const maxReasonBytes = 200;
 
 /** The state of the server with this description. */
