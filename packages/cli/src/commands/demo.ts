@@ -38,11 +38,10 @@ export const demoCommand = defineCommand({
     'start a whole pool on this machine, kill parts of it or let you do it, and show that no request is lost',
   arguments: [],
   settings: {
-    duration: duration(
-      '<seconds>',
-      'how long clients send requests if nobody looks (default: 18s; with --invite until somebody does)',
-      { minMs: 5_000 },
-    ),
+    duration: duration('<seconds>', 'how long clients send requests if nobody looks', {
+      minMs: 5_000,
+      defaultText: '18s; with --invite until somebody does',
+    }),
     interval: withDefault(duration('<time>', 'time between two requests of a client', { minMs: 1 }), 100),
     transport: choice('<transport>', 'transport to use (default: auto)', transportNames),
     tls: flag('use TLS with a new key, and encrypt state cookies'),

@@ -49,13 +49,13 @@ export const proxyCommand = defineCommand({
     }),
     drain: duration(
       '<seconds>',
-      `close connections this long after their server was drained; if given, also after it left the pool in any other way (default: ${followDefaults.drainMs / 1_000}s)`,
-      { minMs: 0 },
+      'close connections this long after their server was drained; if given, also after it left the pool in any other way',
+      { minMs: 0, defaultText: `${followDefaults.drainMs / 1_000}s` },
     ),
     keepLost: duration(
       '<seconds>',
-      'if no listed server works, use those that the registrars have lost within this time; see below (default: off)',
-      { minMs: 0 },
+      'if no listed server works, use those that the registrars have lost within this time; see below',
+      { minMs: 0, defaultText: 'off' },
     ),
     accessLog: text(
       '<file>',

@@ -67,8 +67,9 @@ const settings = {
   ),
   ...scriptingSettings,
   ...calcAppSettings,
-  leaveWhenIdle: duration('<seconds>', 'stop when there was no session for this time (default: never)', {
+  leaveWhenIdle: duration('<seconds>', 'stop when there was no session for this time', {
     minMs: 1,
+    defaultText: 'never',
   }),
   exitAsSignalled: flag(
     'exit with 143 after SIGTERM and 130 after SIGINT instead of 0, so that a Kubernetes Job replaces the pod',

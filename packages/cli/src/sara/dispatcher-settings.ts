@@ -70,8 +70,8 @@ export const settings = {
   mediaBypass: flag('leave SDP unchanged, so that media goes around the dispatcher, as WebRTC needs'),
   mediaTimeout: duration(
     '<seconds>',
-    'hang up a SIP call that is not on hold after this time without any media; not with direct server return (default: off)',
-    { minMs: 1_000 },
+    'hang up a SIP call that is not on hold after this time without any media; not with direct server return',
+    { minMs: 1_000, defaultText: 'off' },
   ),
   mediaLatching: choice(
     '<kind>',

@@ -19,7 +19,7 @@ export const cookieSettings = inGroup('State cookies', {
     },
   ),
   cookieEncrypt: flag('also encrypt state cookies, so that clients cannot read them'),
-  cookieMaxAge: duration('<seconds>', 'refuse older cookies (default: accept any age)', { minMs: 0 }),
+  cookieMaxAge: duration('<seconds>', 'refuse older cookies', { minMs: 0, defaultText: 'accept any age' }),
 });
 
 /**

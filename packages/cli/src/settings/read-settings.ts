@@ -143,9 +143,10 @@ function optionOf(name: string, setting: Setting<unknown>): Option {
   const { initial } = setting;
   const isPlain = typeof initial === 'string' || typeof initial === 'number';
   const hasInitial = initial !== undefined && !Array.isArray(initial);
-  const shown = (hasInitial ? setting.toText?.(initial) : undefined) ?? (isPlain ? initial : undefined);
+  const shown =
+    (hasInitial ? setting.toText?.(initial) : undefined) ?? (isPlain ? initial : setting.defaultText);
   const unit = setting.argument === '<seconds>' ? '; a bare number is seconds' : '';
-  const description = setting.description.replace(/(?= \(default)|$/, unit);
+  const description = setting.description + unit;
   const option = new Option(flags, description + (shown === undefined ? '' : ` (default: ${shown})`));
   option.negate = false; // --no-x is a setting of that name, also in the environment and in files
   if (setting.group !== undefined) option.helpGroup(`${setting.group}:`);

@@ -22,6 +22,8 @@ export interface Setting<Value, Initial = Value> {
   readonly group?: string;
   /** How `--help` shows the initial value. */
   toText?(value: Value): string;
+  /** What `--help` gives as the default of a setting that has no initial value. */
+  readonly defaultText?: string | undefined;
   /** A letter for the option, such as the `k` of `-k`. */
   readonly short?: string;
   /** The option can be repeated, and its environment variable can have several values, separated by commas or spaces. */
@@ -143,11 +145,11 @@ function withUnits(
 export function duration(
   argument: '<time>' | '<seconds>',
   description: string,
-  { minMs }: { readonly minMs: number },
+  { minMs, defaultText }: { readonly minMs: number; readonly defaultText?: string },
 ): Setting<number, undefined> {
   const needsUnit = argument === '<time>';
   const read = (text: string): number => parseDuration(text, needsUnit ? 'ms' : 's', minMs);
-  return { ...parsed(argument, description, read, durationText), needsUnit };
+  return { ...parsed(argument, description, read, durationText), needsUnit, defaultText };
 }
 
 /** @returns milliseconds @throws Error */

@@ -51,8 +51,8 @@ export const simSettings = {
   workers: integer('<n>', 'threads (default: one per processor)', { min: 1 }),
   stallTimeout: duration(
     '<seconds>',
-    'a run of your own policy fails if its virtual time stands still for this long (default: 30s)',
-    { minMs: 1_000 },
+    'a run of your own policy fails if its virtual time stands still for this long',
+    { minMs: 1_000, defaultText: '30s' },
   ),
   json: flag('print JSON objects: one for each figure, and a summary'),
   quiet: flag('do not show the progress'),
