@@ -1,12 +1,13 @@
 import { createHash, createPublicKey, generateKeyPairSync, sign, verify } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ErrorCode, RSerPoolError, silent } from '@rserpool/pool';
 import type { Log } from '@rserpool/pool';
 import { messageOf } from '@rserpool/runtime';
+import { readTextSync, splitLines } from '@rserpool/runtime/text';
 import { failureOf, runProcess, runProcessSync } from '@rserpool/runtime/child-process';
 import * as z from 'zod';
 import type { Permit } from './conversation.ts';
@@ -83,7 +84,11 @@ export class JobGuard {
     this.#allowedSigners = allowedSigners;
     this.#pool = pool;
     this.#log = log;
-    this.#readSigners();
+    try {
+      this.#readSigners();
+    } catch (cause) {
+      throw new RSerPoolError(ErrorCode.invalidArgument, `allow: ${messageOf(cause)}`, { cause });
+    }
   }
 
   async admit({ text, permit, signature }: SignedJob, challenge: string): Promise<Admission> {
@@ -106,9 +111,9 @@ export class JobGuard {
   }
 
   #readSigners(): string {
-    const text = readFileSync(this.#allowedSigners, 'utf8');
+    const text = readTextSync(this.#allowedSigners);
     if (text !== this.#file.text) {
-      const { signers, skipped } = allowedSigners(text);
+      const { signers, skipped } = allowedSigners(splitLines(text));
       for (const why of skipped)
         this.#log('warn', 'key skipped', { text: `${this.#allowedSigners}, ${why}` });
       this.#file = { text, signers };

@@ -41,6 +41,8 @@ describe.each([{ csv: true }, { colsep: ',' }])('a table as people save it, with
     Object.entries({
       CRLF: clean.replaceAll('\n', '\r\n'),
       CR: clean.replaceAll('\n', '\r'),
+      'mixed line ends': 'site,seed\nKöln,7\rx,8\r\n',
+      'no-break spaces': clean.replaceAll(',', ',\u00a0'),
       'a byte order mark': `\uFEFF${clean}`,
       'UTF-16': Buffer.from(`\uFEFF${clean}`, 'utf16le'),
       spaces: clean.replaceAll(',', ' , '),
@@ -52,7 +54,8 @@ describe.each([{ csv: true }, { colsep: ',' }])('a table as people save it, with
   });
 
   test.each([
-    ['line 2: not UTF-8', Buffer.from(clean, 'latin1')],
+    ['in is not valid UTF-8. Save it as UTF-8', Buffer.from(clean, 'latin1')],
+    ['save the file as UTF-8', Buffer.from(clean.replace('ö', 'o'), 'utf16le')],
     ['the separator seems to be ";"', clean.replaceAll(',', ';')],
     ['title', `Sweep of May\n${clean}`],
     ['{site} is no column: the header has "Sweep", ""', `Sweep,\n${clean}`],
@@ -94,6 +97,16 @@ test('a list keeps its blank lines and spaces, as in GNU parallel, but says so',
   expect(told).toMatch(/line 1: spaces.*line 2: a blank line/);
 });
 
+test.each(['\0', '\n'])('values that end with %j keep their CRs', async (delimiter) => {
+  const { commands } = await plan(['a\rb\r', 'c', ''].join(delimiter), 'm', { delimiter });
+  expect(commands).toBe("m 'a\rb\r'\nm c\n");
+});
+
+test('U+FFFD is a character in a file, and a lost byte on the command line', async () => {
+  expect(await plan('\uFFFD\n', 'm', {})).toMatchObject({ commands: "m '\uFFFD'\n" });
+  await expect(plan('', '', { words: ['m', ':::', '\uFFFD'] })).rejects.toThrow('value 1: not UTF-8');
+});
+
 test('commands with as many values as fit have each value once', async () => {
   const values = Array.from({ length: 300 }, (_, index) => `${index}`.padEnd(999, 'x'));
   const { commands } = await plan(values.join('\n'), 'm', { grouping: {} });
@@ -128,6 +141,13 @@ describe('job logs', () => {
     expect(readFileSync(path, 'utf8')).toBe('my notes');
   });
 
+  test.each(['\r\n', '\r'])('one whose lines end with %j is kept', (end) => {
+    const [path, log] = [join(directory, 'log'), (jobLogHeader + line(1, 'echo 12')).replaceAll('\n', end)];
+    writeFileSync(path, log);
+    openJobLog(path).file.close();
+    expect(readFileSync(path, 'utf8')).toBe(log);
+  });
+
   test('their table knows what a Map knows', () => {
     const [table, map] = [new TextTable(), new Map<string, number>()];
     for (let index = 0; index < 3_000; index++)
@@ -158,7 +178,7 @@ describe('options of a key are enforced, or its line is skipped', () => {
     ['sk-team@example.org ', 'sk-team@example.org'],
     ['team namespaces="git" ', 'team namespaces="git"'],
   ])('%j', (before, expected) => {
-    expect(allowedSigners(`${before}${key} dev@example.org\r\n`)).toEqual({
+    expect(allowedSigners([`${before}${key} dev@example.org`, ''])).toEqual({
       signers: `${expected} ${key}\n`,
       skipped: [],
     });
@@ -176,7 +196,7 @@ describe('options of a key are enforced, or its line is skipped', () => {
     'restrict command="x"',
     'command="x',
   ])('not %s', (before) => {
-    expect(allowedSigners(`# keys\n${before} ${key}`)).toEqual({
+    expect(allowedSigners(['# keys', `${before} ${key}`])).toEqual({
       signers: '',
       skipped: [expect.stringContaining('line 2: ')],
     });

@@ -58,6 +58,8 @@ test('files may have comments, and be saved on any system', () => {
   for (const content of [text, Buffer.from(text, 'utf16le'), text.replaceAll('\n', '')])
     expect(readLogins([], [file('hosts', content)]).map(({ name }) => name)).toEqual(['one', 'two', ':']);
   expect(() => readLogins([], [file('mpi', 'one\ntwo slots=4\n')])).toThrow(/mpi, line 2: expected a login/);
+  for (const content of [Buffer.from('one # Köln\n', 'latin1'), Buffer.from('one\n', 'utf16le')])
+    expect(() => readLogins([], [file('hosts', content)])).toThrow(/hosts .*Save it as UTF-8/);
   expect(() => readLogins([], [join(folder, 'none')])).toThrow(/cannot read logins from/);
 });
 

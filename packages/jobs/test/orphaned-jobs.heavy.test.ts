@@ -1,5 +1,5 @@
 // A run that continues a log with jobs that its command line does not make.
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
@@ -224,4 +224,71 @@ test('a run that waits for its first value can be aborted', async () => {
   const run = resume(logOf([1, 1, 'm a']), ['m'], { signal: stop.signal, isDryRun: false });
   stop.abort();
   expect((await run).error).toContain('aborted');
+});
+
+describe('a log as an editor or a crash leaves it', () => {
+  function saved(change: (text: string) => string | Buffer, ...lines: readonly Line[]): string {
+    const path = join(directory, logOf(...lines));
+    writeFileSync(path, change(readFileSync(path, 'utf8')));
+    return 'log';
+  }
+
+  describe.each(
+    Object.entries<(text: string) => string>({
+      LF: (text) => text,
+      CRLF: (text) => text.replaceAll('\n', '\r\n'),
+      CR: (text) => text.replaceAll('\n', '\r'),
+      'CR, and LF from a later run': (text) => text.replace('\n', '\r').replace('\n', '\r'),
+      'a byte order mark': (text) => `\uFEFF${text}`,
+      'no last line end': (text) => text.trimEnd(),
+    }),
+  )('with %s', (_, change) => {
+    const log = (): string => saved(change, [1, 0, "m 'a\rb'"], [2, 0, 'm c'], [3, 1, 'm d']);
+
+    test('repeats only its failed job, also if a command has a CR', async () => {
+      expect(await resume(log(), ['m', ':::', 'a\rb', 'c', 'd'])).toMatchObject({
+        commands: ['m d'],
+        error: undefined,
+      });
+    });
+
+    test('names the failed job that the command line does not make', async () => {
+      expect((await resume(log(), ['m', ':::', 'a\rb', 'c'])).error).toContain('job 3: m d');
+    });
+  });
+
+  test.each([0, 1])('skips no job for a line with exit value %i that was cut off', async (exitCode) => {
+    const log = saved((text) => text.slice(0, -2), [1, exitCode, 'm 12']);
+    expect(await resume(log, ['m', ':::', '12', '1'], { skipsFailed: true })).toEqual({
+      commands: ['m 12', 'm 1'],
+      told: ['log, line 2: the line has no end, so it may be cut off, and makes no job done'],
+      error: undefined,
+    });
+  });
+
+  test('repeats a failed job whose line was cut off inside a character', async () => {
+    const log = saved((text) => Buffer.from(text).subarray(0, -3), [1, 1, "m 'é'"]);
+    expect(await resume(log, ['m', ':::', 'é'])).toMatchObject({ commands: ["m 'é'"], error: undefined });
+  });
+
+  test.each([
+    ['log, line 2 is not valid UTF-8', (text: string) => Buffer.from(text, 'latin1')],
+    ['in UTF-8', (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
+    ['in UTF-8', (text: string) => Buffer.from(text, 'utf16le').swap16()],
+  ])('is refused in another encoding: %s', async (cause, change) => {
+    expect(await resume(saved(change, [1, 0, "m 'é'"]), ['m', ':::', 'é'])).toEqual(stopsFor(cause));
+  });
+});
+
+test('a row of CSV from a pipe becomes a job before the next one comes', async () => {
+  const pipe = pipeAsStdin();
+  const rows = ['"b\nc",2\n', 'd,"3"\r\n'];
+  pipe.write('a,1\n');
+  const write = (): Promise<void> => {
+    if (rows.length > 0) pipe.write(rows.shift());
+    else pipe.end();
+    return Promise.resolve();
+  };
+  const { commands } = await resume(logOf(), ['m'], { csv: true, write });
+  expect(commands).toEqual(['m a 1', "m 'b\nc' 2", 'm d 3']);
 });

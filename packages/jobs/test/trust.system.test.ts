@@ -35,6 +35,15 @@ describe('only signed jobs run', () => {
     await expect(serveScripting({ allow, registrars: registrars() })).rejects.toThrow('install OpenSSH');
   });
 
+  test('a key file may be UTF-16 with CR line ends, but not Latin-1', async () => {
+    const [path, text] = [join(root, 'saved'), `# Köln\r${readFileSync(`${key}.pub`, 'utf8')}`];
+    writeFileSync(path, `\uFEFF${text}`, 'utf16le');
+    const signed = (await JobSigner.create(key, 'Pool')).sign('job', '');
+    expect(await new JobGuard(path, 'Pool').admit(signed, '')).toHaveProperty('user');
+    writeFileSync(path, text, 'latin1');
+    expect(() => new JobGuard(path, 'Pool')).toThrow(`allow: ${path} is not valid UTF-8`);
+  });
+
   test('machines that know the key run the job, and those that do not are passed over', async () => {
     const pool = newPool();
     const nobody = join(root, 'nobody');

@@ -62,6 +62,16 @@ export async function* decodeTextStream(
   if (lastPart !== '') yield lastPart;
 }
 
+/**
+ * For a log that a program has written, which can have a stray byte, or be longer than a string. Only UTF-16 with a byte order mark is
+ * decoded. Other bytes are returned unchecked, for a reader that takes them as UTF-8.
+ * @throws TextEncodingError
+ */
+export function transcodeToUtf8(bytes: Buffer, name: string): Buffer {
+  const encoding = getBOMEncoding(bytes) ?? 'utf-8';
+  return encoding === 'utf-8' ? bytes : Buffer.from(decodeText(bytes, name, { allowNul: true }));
+}
+
 /** Splits at LF, CRLF and CR. As with `String.split`, the last item is what follows the last line end, and may be empty. */
 export function splitLines(text: string): string[] {
   return text.split(/\r\n?|\n/);

@@ -1,5 +1,8 @@
+import { splitLines } from '@rserpool/runtime/text';
+import { parse } from 'csv-parse/sync';
+import { stringify } from 'csv-stringify/sync';
 import { parametersOf, pointsOf } from './experiment.ts';
-import type { Experiment, Point } from './experiment.ts';
+import type { Experiment, Point, Value } from './experiment.ts';
 import { resultOf } from './experiment-result.ts';
 import type { ExperimentResult } from './experiment-result.ts';
 import type { Results } from './statistics.ts';
@@ -34,11 +37,16 @@ export function writeTable({ experiment, points }: ExperimentResult, comments: r
     ...names,
     ...ifFailed('pointFailed'),
   ];
-  return [
-    ...[...comments, ...failures].map((line) => `# ${line.replaceAll(/[\r\n]/g, ' ')}`),
-    ...[head, ...rows].map((row) => row.join('\t')),
-    '',
-  ].join('\n');
+  const notes = [...comments, ...failures].map((line) => `# ${line.replaceAll(/[\r\n]/g, ' ')}\n`);
+  return notes.join('') + tabSeparated([head, ...rows]);
+}
+
+/** The lines of a table. Only a cell with a tab, a quote or a line break is quoted. */
+export function tabSeparated(rows: readonly (readonly Value[])[]): string {
+  return stringify(
+    rows.map((row) => row.map(String)),
+    { delimiter: '\t' },
+  );
 }
 
 const failedLabel = 'failed at ';
@@ -50,11 +58,7 @@ export function hasFailedPoints(table: string): boolean {
 
 /** The lines of a table that say what made it. */
 export function commentsOf(table: string): string[] {
-  return linesOf(table).flatMap((line) => (line.startsWith('#') ? [line.slice(1).trim()] : []));
-}
-
-function linesOf(text: string): string[] {
-  return text.trim().split(/\r?\n/); // also drops a byte order mark
+  return splitLines(table.trim()).flatMap((line) => (line.startsWith('#') ? [line.slice(1).trim()] : []));
 }
 
 const requiredResults: readonly (keyof Results)[] = [
@@ -71,9 +75,15 @@ const requiredResults: readonly (keyof Results)[] = [
  * @throws Error if it belongs to another experiment, or is not whole
  */
 export function readTable(experiment: Experiment, text: string): ExperimentResult {
-  const [head = [], ...rows] = linesOf(text)
-    .filter((line) => line !== '' && !line.startsWith('#'))
-    .map((line) => line.split('\t'));
+  const [head = [], ...rows] = parse(text.trim(), {
+    delimiter: '\t',
+    record_delimiter: ['\r\n', '\n', '\r'],
+    comment: '#',
+    comment_no_infix: true,
+    skip_empty_lines: true,
+    relax_column_count: true, // checked below, with the row's point in the message
+    relax_quotes: true, // stored tables have no quotes around a value with a quote
+  });
   const parameters = parametersOf(experiment);
   const names = [...parameters.map(({ name }) => name), 'seed'];
   const refuse = (what: string): never => {

@@ -266,6 +266,7 @@ test('a table of 6cb51ea1 opens whole, also as Windows saves it', () => {
   expect(points.map(({ runs }) => runs.length)).toEqual(Array(8).fill(2));
   expect(points[0]?.runs[1]).toMatchObject({ handlingTimeMs: 1621.2397960841822, requests: 773 });
   expect(readTable(figure('planetlab'), `\uFEFF${oldTable.replaceAll('\n', '\r\n')}`).points).toEqual(points);
+  expect(readTable(figure('planetlab'), oldTable.replaceAll('\n', '\r')).points).toEqual(points);
 });
 
 test.each([

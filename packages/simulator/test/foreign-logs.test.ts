@@ -57,6 +57,9 @@ test.each<[string, (lines: string[]) => string | Buffer]>([
   ['plain', (lines) => lines.join('\n')],
   ['BOM, CRLF and gzip', (lines) => gzipSync(`\ufeff${lines.join('\r\n')}\r\n`)],
   ['CR', (lines) => lines.join('\r')],
+  ['mixed line ends', (lines) => lines.join('\r').replace('\r', '\n')],
+  ['UTF-16', (lines) => Buffer.from(`\ufeff${lines.join('\r\n')}`, 'utf16le')],
+  ['a stray byte', (lines) => Buffer.from(lines.join('\n').replaceAll('POST /', 'POST /\xe9'), 'latin1')],
   ['syslog', (lines) => lines.map((line) => `Mar  1 10:00:00 lb proxy[7]: ${line}\n`).join('')],
   ['Compose', (lines) => lines.map((line) => `lb-1  | ${line}\n`).join('')],
   ['Docker', (lines) => lines.map((line) => JSON.stringify({ log: `${line}\n` })).join('\n')],
@@ -65,6 +68,10 @@ test.each<[string, (lines: string[]) => string | Buffer]>([
     expect(rowsOf(recording)).toEqual(expected);
     expect(recording.warnings).toEqual([]);
   }
+});
+
+test('a log in UTF-16 without a mark is refused for its encoding, not its format', () => {
+  expect(() => read(Buffer.from(nginx.join('\n'), 'utf16le'), format)).toThrow('Save it as UTF-8');
 });
 
 test.each([

@@ -9,10 +9,10 @@ import { variablesFor } from '../engine/job-variables.ts';
 import type { BlockOptions } from '../engine/line-blocks.ts';
 import { maxCommandBytes, planJob } from '../engine/plan-jobs.ts';
 import type { JobTemplate } from '../engine/plan-jobs.ts';
-import { RowReader } from '../engine/row-reader.ts';
-import type { RowOptions } from '../engine/row-reader.ts';
 import { templateChecks } from '../engine/template-checks.ts';
-import { textLines } from '../engine/text-lines.ts';
+import { RowReader } from './row-reader.ts';
+import type { RowOptions } from './row-reader.ts';
+import { textLines } from './text-lines.ts';
 import type { ValueFiles } from './value-files.ts';
 
 /** Jobs as GNU parallel describes them. */
@@ -150,7 +150,9 @@ export class CommandLineJobs implements AsyncIterable<Job> {
     const file = type === 'values' ? undefined : path.replace(/^-$/, 'standard input');
     const reader = new RowReader(file, this.line, this.#context.tell);
     const batches =
-      file === undefined ? [this.#valuesOf(items)] : textLines(this.#files.open(path), this.line.delimiter);
+      file === undefined
+        ? [this.#valuesOf(items)]
+        : textLines(this.#files.open(path), file, this.line.delimiter);
     const isAlone = this.#sources.length === 1;
     async function* rows(): AsyncGenerator<Row> {
       let [lines, isEmpty] = [0, true];

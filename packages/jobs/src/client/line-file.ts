@@ -1,8 +1,28 @@
 import { closeSync, fstatSync, ftruncateSync, openSync, readSync, statSync, writeFileSync } from 'node:fs';
 import { messageOf } from '@rserpool/runtime';
 
-/** The lines of a file with their ends; the last one may have none. Nothing if it is missing, or a device. */
-export function* linesOf(path: string): Generator<Buffer> {
+const [lineFeed, carriageReturn] = [10, 13];
+
+/**
+ * The lines of a file that runs append to, with their ends; the last one may have none. They stay bytes, because a line that a crash has
+ * cut off is removed by its offset. Nothing if the file is missing, or a device.
+ * @param afterReturn a sticky expression: a CR without LF ends a line only where this follows. Default: everywhere
+ */
+export function* linesOf(path: string, afterReturn = /(?:)/y): Generator<Buffer> {
+  for (const part of upToLineFeeds(path)) {
+    let start = 0;
+    let text: string | undefined;
+    for (let at = part.indexOf(carriageReturn); at >= 0; at = part.indexOf(carriageReturn, at + 1)) {
+      afterReturn.lastIndex = at + 1;
+      if (part[at + 1] === lineFeed || !afterReturn.test((text ??= part.toString('latin1')))) continue;
+      yield part.subarray(start, at + 1);
+      start = at + 1;
+    }
+    if (start < part.length) yield start === 0 ? part : part.subarray(start);
+  }
+}
+
+function* upToLineFeeds(path: string): Generator<Buffer> {
   if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return;
   const file = openSync(path, 'r');
   try {
@@ -11,7 +31,7 @@ export function* linesOf(path: string): Generator<Buffer> {
       const readBytes = readSync(file, part);
       if (readBytes === 0) return yield* rest.length > 0 ? [rest] : [];
       rest = Buffer.concat([rest, part.subarray(0, readBytes)]);
-      for (let end = rest.indexOf(10); end >= 0; end = rest.indexOf(10)) {
+      for (let end = rest.indexOf(lineFeed); end >= 0; end = rest.indexOf(lineFeed)) {
         yield rest.subarray(0, end + 1);
         rest = rest.subarray(end + 1);
       }
@@ -21,7 +41,12 @@ export function* linesOf(path: string): Generator<Buffer> {
   }
 }
 
-export const isWhole = (line: Buffer): boolean => line.at(-1) === 10;
+export const isWhole = (line: Buffer): boolean => line.at(-1) === lineFeed || line.at(-1) === carriageReturn;
+
+export function withoutEnd(line: Buffer): Buffer {
+  const end = line.at(-1) === lineFeed ? line.length - 1 : line.length;
+  return line.subarray(0, line[end - 1] === carriageReturn ? end - 1 : end);
+}
 
 /** A file that gets whole records or nothing, also when the disk fills up. */
 export class RecordFile {

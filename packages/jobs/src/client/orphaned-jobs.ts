@@ -5,10 +5,10 @@
 import { statSync } from 'node:fs';
 import { setImmediate as breathe } from 'node:timers/promises';
 import { wrongInput } from '../errors.ts';
-import { isMangled, loggedForms, loggedJob } from '../engine/job-log.ts';
+import { loggedForms } from '../engine/job-log.ts';
 import type { LoggedJob } from '../engine/job-log.ts';
 import type { Job } from '../engine/job-queue.ts';
-import { readJobLog } from './job-log-file.ts';
+import { readLoggedJobs } from './job-log-file.ts';
 import type { PlanOptions } from './job-plan.ts';
 import { printable } from './log-findings.ts';
 import { TextTable } from './text-table.ts';
@@ -66,12 +66,12 @@ class Orphans {
     this.#jobLog = jobLog;
     this.#tell = tell;
     if (skipsFailed) return;
-    for (const line of this.#lines()) {
+    for (const line of readLoggedJobs(this.#jobLog)) {
       if (line.hasSucceeded) this.#failures.delete(line.seq);
       else this.#failures.set(line.seq, line);
     }
     if (!this.hasFailures) return;
-    for (const { seq, command, hasSucceeded } of this.#lines()) {
+    for (const { seq, command, hasSucceeded } of readLoggedJobs(this.#jobLog)) {
       this.#outcomes.set(command, Number(hasSucceeded));
       if (this.#failures.has(seq)) this.#numbered.set(`${seq} ${command}`, 0);
     }
@@ -107,7 +107,7 @@ class Orphans {
     let count = 0;
     const counted = new TextTable();
     const hasFailed = ({ command }: LoggedJob): boolean => this.#outcomes.get(command) === 0;
-    for (const line of this.#lines()) {
+    for (const line of readLoggedJobs(this.#jobLog)) {
       if (this.#made.has(line.command) || counted.has(line.command)) continue;
       counted.set(line.command, 0);
       if (example === undefined || (hasFailed(line) && !hasFailed(example))) example = line;
@@ -118,14 +118,6 @@ class Orphans {
     this.#tell(
       `${this.#jobLog} also has ${countText(count, 'job')} that this command line does not make: ${shown}`,
     );
-  }
-
-  /** `JobHistory` tells of the lines that cannot be read. */
-  *#lines(): Generator<LoggedJob> {
-    for (const text of readJobLog(this.#jobLog, () => undefined)) {
-      const line = loggedJob(text);
-      if (line !== undefined && !isMangled(text)) yield line;
-    }
   }
 }
 

@@ -10,14 +10,15 @@ import {
 } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { parse } from 'csv-parse/sync';
 import { wrongInput } from '../errors.ts';
 import type { JobRecord } from '../engine/job-log.ts';
 import type { Job } from '../engine/job-queue.ts';
-import { resultPaths, tableFormat, tableHeader, tableLine } from '../engine/job-results.ts';
+import { resultPaths, tableColumns, tableFormat, tableHeader, tableLine } from '../engine/job-results.ts';
 import type { TableFormat } from '../engine/job-results.ts';
 import type { JobOutput } from './job-output.ts';
-import { isWhole, linesOf, RecordFile } from './line-file.ts';
+import { RecordFile } from './line-file.ts';
+import { storedRows } from './result-table.ts';
+import type { StoredRow } from './result-table.ts';
 
 type Outputs = Readonly<Record<'stdout' | 'stderr', JobOutput>>;
 
@@ -35,7 +36,7 @@ export class ResultFiles {
   readonly #isContinued: boolean;
   readonly #table: RecordFile | undefined;
   /** The first row of the table. */
-  #header: string | undefined;
+  #header: readonly string[] | undefined;
   #isHeaderChecked = false;
   #isSorted: boolean | undefined;
 
@@ -47,7 +48,7 @@ export class ResultFiles {
     this.#isContinued = isContinued;
     if (this.#format === undefined || results === `-.${this.#format}`) return; // standard output, as in GNU parallel
     mkdirSync(dirname(results), { recursive: true });
-    if (isContinued) this.#mendTable();
+    if (isContinued) this.#mendTable(this.#format);
     else writeFileSync(results, '');
     this.#table = new RecordFile(results);
   }
@@ -91,53 +92,38 @@ export class ResultFiles {
     record: JobRecord,
     { stdout, stderr }: Outputs,
   ): Promise<(() => void) | undefined> {
-    const header = this.#isHeaderChecked ? '' : this.#missingHeader(tableHeader(format, job));
+    const header = this.#isHeaderChecked ? '' : this.#missingHeader(format, job);
     this.#isHeaderChecked = true;
     const text = header + tableLine(format, job, record, [await stdout.text(), await stderr.text()]);
     if (this.#table === undefined) await this.#console.print(Buffer.from(text));
     return this.#table?.append(text);
   }
 
-  #missingHeader(header: string): string {
-    if (this.#header === undefined) return header;
-    const names = (row: string): string =>
-      this.#cells(row)
-        .filter((name) => !/^V\d+$/.test(name))
-        .join();
-    if (header === '' || names(header) === names(this.#header)) return '';
+  #missingHeader(format: TableFormat, job: Job): string {
+    if (this.#header === undefined) return tableHeader(format, job);
+    const names = (cells: readonly string[]): string => cells.filter((name) => !/^V\d+$/.test(name)).join();
+    if (format === 'json' || names(tableColumns(job)) === names(this.#header)) return '';
     throw wrongInput(`--results: ${this.#results} has other columns than this run; use a new file`);
   }
 
   /** A crash can cut off the last row, which would swallow the next one. */
-  #mendTable(): void {
-    let [wholeBytes, isInQuotes] = [0, false];
-    const row: Buffer[] = [];
-    for (const line of linesOf(this.#results)) {
-      row.push(line);
-      if (this.#format !== 'json') for (const byte of line) if (byte === 0x22) isInQuotes = !isInQuotes;
-      if (isInQuotes || !isWhole(line)) continue;
-      this.#header ??= Buffer.concat(row).toString();
-      for (const part of row.splice(0)) wholeBytes += part.length;
+  #mendTable(format: TableFormat): void {
+    let wholeBytes = 0;
+    let unfinished: StoredRow | undefined;
+    for (const row of storedRows(this.#results, format)) {
+      if (row.hasEnd) {
+        this.#header ??= row.cells;
+        for (const line of row.lines) wholeBytes += line.length;
+      } else unfinished = row;
     }
-    const rest = Buffer.concat(row);
-    if (rest.length === 0) return;
-    const width = this.#cells(rest.toString()).length;
-    if (width > 0 && (this.#format === 'json' || width === this.#cells(this.#header ?? '').length)) {
+    if (unfinished === undefined) return;
+    const width = unfinished.cells.length;
+    if (width > 0 && (format === 'json' || width === this.#header?.length)) {
       appendFileSync(this.#results, '\n'); // an editor has only dropped the last line break
       return;
     }
-    appendFileSync(`${this.#results}.cut`, rest);
+    appendFileSync(`${this.#results}.cut`, Buffer.concat(unfinished.lines));
     truncateSync(this.#results, wholeBytes);
     this.#console.tell(`the last row of ${this.#results} was cut off, and is now in ${this.#results}.cut`);
-  }
-
-  /** Empty if it is malformed. */
-  #cells(row: string): readonly string[] {
-    try {
-      if (this.#format === 'json') return [JSON.stringify(JSON.parse(row))];
-      return parse(row, { bom: true, delimiter: this.#format === 'csv' ? ',' : '\t' })[0] ?? [];
-    } catch {
-      return [];
-    }
   }
 }

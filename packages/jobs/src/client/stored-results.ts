@@ -2,7 +2,8 @@ import { existsSync } from 'node:fs';
 import type { JobRecord } from '../engine/job-log.ts';
 import type { Job } from '../engine/job-queue.ts';
 import { resultPaths, tableFormat } from '../engine/job-results.ts';
-import { linesOf } from './line-file.ts';
+import type { TableFormat } from '../engine/job-results.ts';
+import { storedRows } from './result-table.ts';
 import { TextTable } from './text-table.ts';
 
 type Line = Pick<JobRecord, 'seq' | 'startedAtMs'>;
@@ -16,7 +17,8 @@ export function missingOutputs(results: string | undefined): (job: Job, line: Li
   if (results === undefined || results === `-.${format ?? ''}`) return () => undefined;
   if (format !== undefined) {
     let rows: TextTable | undefined;
-    return (_, line) => ((rows ??= rowsOf(results)).has(idOf(line)) ? undefined : `a row of ${results}`);
+    return (_, line) =>
+      (rows ??= rowsOf(results, format)).has(idOf(line)) ? undefined : `a row of ${results}`;
   }
   return (job) => {
     const { stdout } = resultPaths(results, job);
@@ -25,16 +27,11 @@ export function missingOutputs(results: string | undefined): (job: Job, line: Li
   };
 }
 
-const jsonRow = /^\{ ?"Seq": ?(\d+),.*?"Starttime": ?([\d.]+)/;
-const tableRow = /^"?(\d+)"?[,\t](?:"[^"]*"|[^,\t]*)[,\t]"?([\d.]+)/;
-
-function rowsOf(table: string): TextTable {
+function rowsOf(table: string, format: TableFormat): TextTable {
   const rows = new TextTable();
-  const isJson = tableFormat(table) === 'json';
-  for (const line of linesOf(table)) {
-    // A line within a cell may look like a row, but hardly has the time of a job.
-    const [, seq, seconds] = (isJson ? jsonRow : tableRow).exec(line.toString('latin1', 0, 1_000)) ?? [];
-    if (seq !== undefined) rows.set(idOf({ seq: Number(seq), startedAtMs: Number(seconds) * 1_000 }), 0);
+  for (const { cells } of storedRows(table, format)) {
+    const [seq, , seconds] = cells;
+    rows.set(idOf({ seq: Number(seq), startedAtMs: Number(seconds) * 1_000 }), 0);
   }
   return rows;
 }

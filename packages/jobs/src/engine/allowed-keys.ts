@@ -9,13 +9,13 @@ const keyType = /^(ssh|ecdsa|sk)-/;
  * Turns lines of `authorized_keys`, `allowed_signers` or .pub files into the form that `ssh-keygen -Y` reads. A line with an option that
  * nothing here enforces is left out: its key was meant to do less than run any program.
  */
-export function allowedSigners(text: string): {
+export function allowedSigners(lines: readonly string[]): {
   readonly signers: string;
   readonly skipped: readonly string[];
 } {
   let signers = '';
   const skipped: string[] = [];
-  for (const [index, line] of text.split(/\r\n?|\n/).entries()) {
+  for (const [index, line] of lines.entries()) {
     if (/^\s*(#|$)/.test(line)) continue;
     const read = readLine(line);
     if (typeof read === 'string') skipped.push(`line ${index + 1}: ${read}`);

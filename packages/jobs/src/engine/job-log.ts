@@ -46,9 +46,9 @@ export interface LogLine extends Pick<JobRecord, 'seq' | 'startedAtMs'> {
 
 export type LoggedJob = LogLine & Pick<JobRecord, 'command'>;
 
-/** @returns undefined for the header */
+/** @param line without its end @returns undefined for the header */
 export function loggedJob(line: string): LoggedJob | undefined {
-  const [seq = '', , start, , , , exitCode, signal, ...rest] = line.replace(/\r?\n?$/, '').split('\t');
+  const [seq = '', , start, , , , exitCode, signal, ...rest] = line.split('\t');
   if (!/^\d+$/.test(seq)) return undefined;
   return {
     seq: Number(seq),
@@ -60,7 +60,7 @@ export function loggedJob(line: string): LoggedJob | undefined {
 
 /** Whether a line is neither a job as runs write it, nor a header or blank. Spreadsheets put quotes around commands. */
 export function isMangled(line: string): boolean {
-  if (/^\d+(\t[^\t]*){5}(\t-?\d+){2}\t/.test(line)) return /\t"[^"]*(""[^"]*)+"\r?\n$/.test(line);
+  if (/^\d+(\t[^\t]*){5}(\t-?\d+){2}\t/.test(line)) return /\t"[^"]*(""[^"]*)+"$/.test(line);
   return !/^\s*(Seq\s|$)/.test(line);
 }
 

@@ -1,3 +1,4 @@
+import { stringify } from 'csv-stringify/sync';
 import { fill } from './command-template.ts';
 import type { JobValues } from './command-template.ts';
 import { columnsOf } from './job-log.ts';
@@ -47,16 +48,21 @@ export function tableFormat(results: string): TableFormat | undefined {
   return (['csv', 'tsv', 'json'] as const).find((format) => results.endsWith(`.${format}`));
 }
 
+export const separatorOf = (format: 'csv' | 'tsv'): string => (format === 'csv' ? ',' : '\t');
+
 /** @throws Error if there is no place for the results of this job */
 export function checkResults(results: string, job: JobValues): void {
   if (tableFormat(results) === undefined) resultPaths(results, job);
 }
 
-export function tableHeader(format: TableFormat, { values, names }: JobValues): string {
-  if (format === 'json') return '';
-  const columns = values.map((_, index) => names[index] ?? `V${index + 1}`);
-  return row(format, [...Object.keys(columnsOf()), ...columns, 'Stdout', 'Stderr']);
+/** The cells of the header, as a reader gets them. */
+export function tableColumns({ values, names }: JobValues): readonly string[] {
+  const columns = values.map((_, index) => withoutFormula(names[index] ?? `V${index + 1}`));
+  return [...Object.keys(columnsOf()), ...columns, 'Stdout', 'Stderr'];
 }
+
+export const tableHeader = (format: TableFormat, job: JobValues): string =>
+  format === 'json' ? '' : row(format, tableColumns(job));
 
 export function tableLine(
   format: TableFormat,
@@ -67,17 +73,15 @@ export function tableLine(
   const columns = columnsOf(record);
   if (format === 'json')
     return `${JSON.stringify({ ...columns, V: values, Stdout: stdout, Stderr: stderr })}\n`;
-  return row(format, [...Object.values(columns), ...values, stdout, stderr]);
+  return row(format, [...Object.values(columns), ...values, stdout, stderr].map(String).map(withoutFormula));
 }
 
-/** A spreadsheet would run it. A number with a sign is harmless. */
+/** A spreadsheet would run it. A number with a sign is harmless, which the library's `escape_formulas` does not know. */
 const isFormula = (cell: string): boolean => /^\s*[=+@-]/.test(cell) && Number.isNaN(Number(cell));
 
-function safeCell(text: string): string {
-  const cell = isFormula(text) ? `'${text}` : text;
-  return /[\s",;]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell;
-}
+const withoutFormula = (cell: string): string => (isFormula(cell) ? `'${cell}` : cell);
 
-function row(format: 'csv' | 'tsv', cells: readonly (string | number)[]): string {
-  return `${cells.map((each) => safeCell(String(each))).join(format === 'csv' ? ',' : '\t')}\n`;
+function row(format: 'csv' | 'tsv', cells: readonly string[]): string {
+  // A spreadsheet may split at any of these, and so find a formula in the middle of a cell.
+  return stringify([cells], { delimiter: separatorOf(format), quoted_match: /[\s,;]/ });
 }

@@ -3,9 +3,9 @@ import { isIPv6 } from 'node:net';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { messageOf } from '@rserpool/runtime';
+import { decodeText, readTextSync, splitLines, TextEncodingError } from '@rserpool/runtime/text';
 import { printable } from '@rserpool/wire';
 import { wrongInput } from '../errors.ts';
-import { encodingOf } from '../engine/text-lines.ts';
 
 /** A machine, as GNU parallel's `--sshlogin` names it: `[cpus/][ssh command ][user@]host[:port]`, or `[cpus/]:` for this one. */
 export interface Login {
@@ -49,18 +49,16 @@ function split(list: string): readonly string[] {
 }
 
 function inFile(name: string): readonly Login[] {
-  let data: Buffer;
+  let content: string;
   try {
-    data = readFileSync(name === '-' ? 0 : pathOf(name));
+    content = name === '-' ? decodeText(readFileSync(0), 'standard input') : readTextSync(pathOf(name));
   } catch (thrown) {
+    if (thrown instanceof TextEncodingError) throw wrongInput(thrown);
     throw wrongInput(`cannot read logins from ${name}: ${messageOf(thrown)}`);
   }
-  return new TextDecoder(encodingOf(data))
-    .decode(data)
-    .split(/\r*\n|\r/)
-    .flatMap((line, index) =>
-      split(line.replace(/(^|\s)#.*/, '')).map((text) => parse(text, `${name}, line ${index + 1}`)),
-    );
+  return splitLines(content).flatMap((line, index) =>
+    split(line.replace(/(^|\s)#.*/, '')).map((text) => parse(text, `${name}, line ${index + 1}`)),
+  );
 }
 
 /** Where GNU parallel looks. */

@@ -1,5 +1,6 @@
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { splitLines } from '@rserpool/runtime/text';
 import type { Results } from '../statistics.ts';
 import { fromJson, toJson } from './task.ts';
 import type { Outcome, Task } from './task.ts';
@@ -44,7 +45,7 @@ export class RunStore {
     if (path === undefined || !existsSync(path)) return;
     const text = readFileSync(path, 'utf8');
     this.#isLineOpen = text !== '' && !text.endsWith('\n');
-    for (const line of text.split('\n').map((each) => each.trim())) {
+    for (const line of splitLines(text).map((each) => each.trim())) {
       const run = runOf(line);
       if (run !== undefined) this.#remember(run);
       else if (line !== '') this.damagedLines++;

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf } from '@rserpool/runtime';
+import { readText } from '@rserpool/runtime/text';
 import { isMissingPackage } from '../drawing.ts';
 import {
   type Changes,
@@ -46,7 +47,7 @@ export async function earlierFigure(
 ): Promise<TabledResult | undefined> {
   const path = join(folder, `${experiment.name}.tsv`);
   if (!existsSync(path)) return undefined;
-  const table = await readFile(path, 'utf8');
+  const table = await readText(path);
   if (hasFailedPoints(table)) return undefined;
   try {
     return { result: readTable(changeExperiment(experiment, changesOf(table)), table), table };

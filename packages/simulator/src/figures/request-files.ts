@@ -4,12 +4,13 @@ import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { colours } from '../drawing.ts';
 import { parametersOf, pointsOf } from '../experiment.ts';
-import type { Experiment, Place } from '../experiment.ts';
+import type { Experiment, Place, Value } from '../experiment.ts';
 import type { ExperimentResult } from '../experiment-result.ts';
 import { unpackRequests } from '../request-log.ts';
 import type { LoggedRequest } from '../request-log.ts';
 import { requestIntervalMs, scenarioOf, sum } from '../scenario.ts';
 import type { Scenario } from '../scenario.ts';
+import { tabSeparated } from '../table.ts';
 import { drawTimelines, stepsOf } from '../timeline.ts';
 import type { Timeline } from '../timeline.ts';
 import { inThreads } from '../worker-threads.ts';
@@ -49,7 +50,7 @@ export async function writeRequestFiles(
   const file = await open(`${table}.new`, 'w');
   try {
     const head = [...names, 'arrivalMs', 'sizeMs', 'server', 'endMs', 'failovers', 'outcome'];
-    await file.appendFile(`${head.join('\t')}\n`);
+    await file.appendFile(tabSeparated([head]));
     for (const { place, scenario } of points.filter(({ runs }) => runs.length > 0)) {
       const requests = await requestsOf(scenario, signal);
       await writeRows(file, place, requests);
@@ -86,21 +87,22 @@ async function writeRows(file: FileHandle, place: Place, requests: readonly Logg
   const rowsPerWrite = 10_000;
   const toMicroseconds = (ms: number): number | string =>
     Number.isNaN(ms) ? '' : Math.round(1_000 * ms) / 1_000;
-  const rowOf = ({ arrivalMs, sizeMs, server, endMs, failovers, outcome }: LoggedRequest): string =>
-    [
-      ...place,
-      toMicroseconds(arrivalMs),
-      toMicroseconds(sizeMs),
-      server || '',
-      toMicroseconds(endMs),
-      failovers,
-      outcome,
-    ].join('\t');
+  const rowOf = ({
+    arrivalMs,
+    sizeMs,
+    server,
+    endMs,
+    failovers,
+    outcome,
+  }: LoggedRequest): readonly Value[] => [
+    ...place,
+    toMicroseconds(arrivalMs),
+    toMicroseconds(sizeMs),
+    server || '',
+    toMicroseconds(endMs),
+    failovers,
+    outcome,
+  ];
   for (let start = 0; start < requests.length; start += rowsPerWrite)
-    await file.appendFile(
-      `${requests
-        .slice(start, start + rowsPerWrite)
-        .map(rowOf)
-        .join('\n')}\n`,
-    );
+    await file.appendFile(tabSeparated(requests.slice(start, start + rowsPerWrite).map(rowOf)));
 }

@@ -1,6 +1,8 @@
 // Reads the access log of a proxy: ours, or one of another format.
+import { decodeText, splitLines } from '@rserpool/runtime/text';
 import { quotedNames } from './csv-columns.ts';
 import { fieldFormat, jsonFieldsOf, rejectJsonArray } from './field-log.ts';
+import { partsOf } from './file-parts.ts';
 import { haproxyFormat } from './haproxy-log.ts';
 import { nginxAdvice } from './nginx-log.ts';
 import { Recorder, logsPage, quoted } from './recording.ts';
@@ -14,9 +16,7 @@ const idempotent = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE', 'PUT', 'DELETE'])
 
 /** Whether the file has lines of JSON, as access logs and the commands' own logs do. */
 export function isLog(bytes: Buffer): boolean {
-  return /"totalMs": ?\d|^\{.*\}\r?$/m.test(
-    bytes.toString('latin1', 0, 1_000_000).replace(/^\xef\xbb\xbf/, ''),
-  );
+  return /"totalMs": ?\d|^\{.*\}$/m.test(bytes.toString('latin1', 0, 1_000_000).replace(/^\xef\xbb\xbf/, ''));
 }
 
 /** @returns undefined if the file resembles no log @throws Error that says what a log lacks */
@@ -106,7 +106,7 @@ export function readAccessLog(bytes: Buffer, format: LogFormat): Recording {
   }
   const { requests, warnings } = recorder;
   const advice = format.advice === undefined ? '' : `. ${format.advice}`;
-  if (first === undefined) throw new Error(`no line both fits the format and has reached a server${advice}`);
+  if (first === undefined) rejectUnreadLog(bytes, advice);
   recorder.notes.push(`Read as ${format.title(quoted(first.pool ?? ''))}.`);
   for (const line of redirectsIntoPool(redirects, recorder, format)) add(line);
   if (!requests.some(({ wasServed }) => wasServed)) throw new Error(`no request in it was served${advice}`);
@@ -124,6 +124,13 @@ export function readAccessLog(bytes: Buffer, format: LogFormat): Recording {
       'journald has suppressed messages, so the busiest times lack requests: give --access-log a file',
     );
   return warnOfTwins({ ...recorder.finish(first.pool), hasSlowBodies }, format === ownFormat ? 0.001 : 0.1);
+}
+
+/** A wrong encoding is named before the format, since no format would fit it. */
+function rejectUnreadLog(bytes: Buffer, advice: string): never {
+  const [firstLine = ''] = sampleOf(bytes);
+  decodeText(Buffer.from(firstLine), 'it');
+  throw new Error(`no line both fits the format and has reached a server${advice}`);
 }
 
 /** HTTP/1.1 answers with 101. HTTP/2 and HTTP/3 use a successful CONNECT (RFC 8441 section 5), as other tunnels do. */
@@ -176,14 +183,15 @@ function twinsIn({ requests }: Recording): number {
   return twins;
 }
 
-/** One at a time, since a day's log can be longer than a string. */
+/**
+ * Clients put any bytes into a URL or header, and a log that was rotated in place can have a long run of NULs. Neither may cost more than
+ * its line, so bad bytes are replaced, and an overlong line is cut.
+ */
 function* linesOf(bytes: Buffer): Generator<string> {
-  const lineEnd = bytes.includes(0x0a) ? 0x0a : 0x0d;
-  for (let start = 0; start < bytes.length;) {
-    const found = bytes.indexOf(lineEnd, start);
-    const end = found < 0 ? bytes.length : found;
-    yield unwrapped(bytes.toString('utf8', start, Math.min(end, start + 1_000_000)));
-    start = end + 1;
+  for (const part of partsOf(bytes)) {
+    const lines = splitLines(part.toString('utf8', 0, 1_000_000));
+    if (lines.at(-1) === '') lines.pop();
+    for (const line of lines) yield unwrapped(line);
   }
 }
 

@@ -1,10 +1,13 @@
 // Reads a table of requests as people save it. What could mean two things is refused.
+import { commonSeparators } from '@rserpool/runtime/csv';
+import { decodeText, splitLines } from '@rserpool/runtime/text';
 import { parse } from 'csv-parse/sync';
 import type { Options } from 'csv-parse/sync';
 import { dateOf, decimalMarkOf, numberOf, unitsMs } from './csv-cells.ts';
 import type { DecimalMark } from './csv-cells.ts';
 import { columnsOf, columnsText, poolIndexOf, wishesOf } from './csv-columns.ts';
 import type { Column, Columns, Wishes } from './csv-columns.ts';
+import { partsOf } from './file-parts.ts';
 import { Recorder, checkCount, quoted } from './recording.ts';
 import type { Recording } from './recording.ts';
 
@@ -34,10 +37,11 @@ const compactDate = /^20\d\d(0[1-9]|1[0-2])[0-3]\d[0-2]\d([0-5]\d){2}(\d{3}|[.,]
 
 /** @param columns what the user says about them: `arrival=ts:s` @throws Error */
 export function readCsvTable(bytes: Buffer, columns: readonly string[]): Recording {
+  const lineEnds = countLineEnds(bytes);
   const wishes = wishesOf(columns);
   const layout = layoutOf(bytes, wishes) ?? refuse(bytes, wishes);
   if (wishes.has('status')) throw new Error('--column status is for JSON: delete the rows of failures');
-  checkCount(countLines(bytes) - layout.line); // before the slow part
+  checkCount(lineEnds - layout.line); // before the slow part
   const { time, size, server } = layout;
   const recorder = new Recorder(size.role === 'duration');
   const rows = rowsOf(bytes, layout, poolIndexOf(layout.first, wishes, layout), recorder);
@@ -90,20 +94,22 @@ export function readCsvTable(bytes: Buffer, columns: readonly string[]): Recordi
   return recorder.finish();
 }
 
-function countLines(bytes: Buffer): number {
-  let lines = 0;
-  for (let at = bytes.indexOf(0x0a); at >= 0; at = bytes.indexOf(0x0a, at + 1)) lines++;
-  return lines;
+/** @throws TextEncodingError, since the parser would replace bad bytes */
+function countLineEnds(bytes: Buffer): number {
+  let count = 0;
+  for (const part of partsOf(bytes)) count += splitLines(decodeText(part, 'it')).length - 1;
+  return count;
 }
 
 function optionsOf(delimiter: string): Options {
   return { delimiter, bom: true, trim: true, relax_quotes: true, relax_column_count: true };
 }
 
+/** Decides the separator, as the first one that gives the wanted columns. The file may still be a log, so bad bytes are no error here. */
 export function layoutOf(bytes: Buffer, wishes: Wishes): Layout | undefined {
-  const lines = bytes.toString('utf8', 0, 1_000_000).split(/\r\n?|\n/, mostTitleLines);
+  const lines = splitLines(bytes.toString('utf8', 0, 1_000_000)).slice(0, mostTitleLines);
   for (const [index, text] of lines.entries())
-    for (const delimiter of ['\t', ';', '|', ',']) {
+    for (const delimiter of commonSeparators) {
       const [first = []] = parse(text, { ...optionsOf(delimiter), skip_records_with_error: true });
       const columns = columnsOf(first, wishes);
       if (columns === undefined) continue;

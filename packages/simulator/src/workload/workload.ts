@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { messageOf } from '@rserpool/runtime';
+import { transcodeToUtf8 } from '@rserpool/runtime/text';
 import type { Workload } from '../scenario.ts';
 import { formatOf, isLog, readAccessLog, sampleOf } from './access-log.ts';
 import { wishesOf } from './csv-columns.ts';
@@ -99,9 +100,7 @@ function asUtf8(bytes: Buffer): Buffer {
   if (start.startsWith('1f8b')) return asUtf8(gunzipSync(bytes, { maxOutputLength: mostBytes }));
   if (['504b0304', 'd0cf11e0'].includes(start))
     throw new Error('it is a spreadsheet or an archive: save it as CSV');
-  // UTF-16 has a byte order mark, or else a zero in every other byte.
-  const order = /^fffe|^..00..00/.test(start) ? 'le' : /^feff|^00..00/.test(start) ? 'be' : undefined;
-  return order === undefined ? bytes : Buffer.from(new TextDecoder(`utf-16${order}`).decode(bytes));
+  return transcodeToUtf8(bytes, 'it');
 }
 
 function naming<T>(path: string, act: () => T): T {

@@ -1,6 +1,6 @@
-import { CsvError, parse } from 'csv-parse/sync';
-import type { Row } from './job-values.ts';
-import { maxCommandBytes } from './plan-jobs.ts';
+import { commonSeparators, CsvLineParser } from '@rserpool/runtime/csv';
+import type { Row } from '../engine/job-values.ts';
+import { maxCommandBytes } from '../engine/plan-jobs.ts';
 
 /** How lines become values. */
 export interface RowOptions {
@@ -14,6 +14,21 @@ export interface RowOptions {
   readonly skipsEmpty?: boolean | undefined;
 }
 
+/** What separates the columns of a table. */
+type Separator =
+  | { readonly type: 'csv'; readonly text: string }
+  | { readonly type: 'pattern'; readonly text: string; readonly pattern: RegExp };
+
+/** @returns undefined for a list, whose lines are whole values @throws Error */
+function separatorOf({ csv = false, hasHeader = false, colsep }: RowOptions): Separator | undefined {
+  if (csv) return { type: 'csv', text: colsep === '\\t' ? '\t' : (colsep ?? ',').replace(/^\\(?=\W)/, '') };
+  const text = colsep ?? (hasHeader ? '\t' : undefined);
+  if (text === undefined) return undefined;
+  if (/\[:\w+:\]|\\[AEhHKpPQRzZ]/.test(text))
+    throw new Error(`--colsep: expected a regular expression of JavaScript, got one of Perl: ${text}`);
+  return { type: 'pattern', text, pattern: new RegExp(text) };
+}
+
 /**
  * Reads one source, line by line. A table with a header or `--csv` has a known shape, and what does not fit is an error. Other lines mean what
  * they mean to GNU parallel, with a warning where that is seldom what people want.
@@ -22,40 +37,37 @@ export class RowReader {
   names: Row | undefined;
   readonly #file: string | undefined;
   readonly #options: RowOptions;
-  readonly #separator: RegExp | undefined;
+  readonly #separator: Separator | undefined;
   readonly #tell: (text: string) => void;
   readonly #told = new Set<string>();
   #line = 0;
   #width: number | undefined;
-  /** The beginning of a record whose quoted cell has line breaks. */
-  #open: { readonly text: string; readonly line: number } | undefined;
+  #csvParser: CsvLineParser | undefined;
+  /** A record whose quoted cell has line breaks: its first line, and its characters so far. */
+  #open: { readonly line: number; readonly length: number } | undefined;
 
   /** @param file undefined for values of the command line, which are as their user has meant them */
   constructor(file: string | undefined, options: RowOptions, tell: (text: string) => void) {
-    const { csv = false, colsep = options.hasHeader === true ? '\t' : undefined } = options;
-    if (!csv && /\[:\w+:\]|\\[AEhHKpPQRzZ]/.test(colsep ?? ''))
-      throw new Error(
-        `--colsep: expected a regular expression of JavaScript, got one of Perl: ${colsep ?? ''}`,
-      );
     this.#file = file;
     this.#options = options;
-    this.#separator = csv || colsep === undefined ? undefined : new RegExp(colsep);
+    this.#separator = separatorOf(options);
     this.#tell = tell;
   }
 
   /** @returns undefined if the line gives no job @throws Error with the place and the cause */
   read(line: string): Row | undefined {
-    const { csv = false, hasHeader = false, skipsEmpty = false } = this.#options;
+    const { hasHeader = false, skipsEmpty = false } = this.#options;
     this.#line++;
     if (line.startsWith('PK\x03\x04')) this.#fail('this is a ZIP archive, such as .xlsx; save it as CSV');
     if (line.includes('\0'))
       this.#fail('a NUL byte; use -0 if it separates the values, or save the file as UTF-8');
     if (line.length > maxCommandBytes)
       this.#fail(`too long for a command, which has at most ${maxCommandBytes} bytes`);
-    if (line.includes('\uFFFD'))
+    // Node has no access to the bytes of its arguments, and has replaced those that are not UTF-8.
+    if (this.#file === undefined && line.includes('\uFFFD'))
       this.#fail('not UTF-8, perhaps Latin-1; convert it: iconv -f latin1 -t utf-8');
-    const isTable = csv || this.#separator !== undefined;
-    const row = csv ? this.#csvCells(line) : this.#cells(line);
+    const isTable = this.#separator !== undefined;
+    const row = this.#cells(line);
     if (row === undefined) return undefined;
     if (row.every((cell) => cell.trim() === '')) {
       if (skipsEmpty) return undefined;
@@ -80,61 +92,58 @@ export class RowReader {
     if (this.#open !== undefined) this.#fail('a quote is never closed');
   }
 
-  #cells(line: string): Row {
-    if (this.#separator === undefined) return [trimmed(line, this.#options.trim ?? 'n')];
+  /** @returns undefined if the line ends within a quoted cell */
+  #cells(line: string): Row | undefined {
+    const separator = this.#separator;
+    if (separator === undefined) return [trimmed(line, this.#options.trim ?? 'n')];
+    const { trim = 'lr' } = this.#options;
+    if (separator.type === 'csv') return this.#csvCells(line, separator.text, trim);
     // A group of the expression that has not matched gives undefined.
-    const cells: readonly (string | undefined)[] = line.split(this.#separator);
-    return cells.map((cell = '') => trimmed(cell, this.#options.trim ?? 'lr'));
+    const cells: readonly (string | undefined)[] = line.split(separator.pattern);
+    return cells.map((cell = '') => trimmed(cell, trim));
   }
 
-  #csvCells(line: string): Row | undefined {
-    const open = this.#open;
-    const text = open === undefined ? line : `${open.text}\n${line}`;
-    // Whether a line closes the record does not depend on the lines before it. Parsing them again would take quadratic time.
-    const staysOpen =
-      open !== undefined && (!line.includes('"') || this.#csvRecord(`"\n${line}`) === undefined);
-    const cells = staysOpen ? undefined : this.#csvRecord(text);
-    this.#open = cells === undefined ? { text, line: open?.line ?? this.#line } : undefined;
-    if (text.length > maxCommandBytes) this.end();
-    return cells;
-  }
-
-  /** @returns undefined if the text ends within a quoted cell */
-  #csvRecord(text: string): Row | undefined {
-    const { colsep = ',', trim = 'lr' } = this.#options;
-    const delimiter = colsep === '\\t' ? '\t' : colsep.replace(/^\\(?=\W)/, '');
-    if (!text.includes('"')) return text.split(delimiter).map((cell) => trimmed(cell, trim));
+  #csvCells(line: string, separator: string, trim: string): Row | undefined {
+    this.#csvParser ??= new CsvLineParser({
+      separator,
+      trimsLeft: trim.includes('l'),
+      trimsRight: trim.includes('r'),
+    });
+    let cells: Row | undefined;
     try {
-      const [cells] = parse(text, {
-        delimiter,
-        record_delimiter: '\0',
-        ltrim: trim.includes('l'),
-        rtrim: trim.includes('r'),
-      });
-      return cells;
-    } catch (thrown) {
-      if (thrown instanceof CsvError && thrown.code === 'CSV_QUOTE_NOT_CLOSED') return undefined;
-      return this.#fail(
+      cells = this.#csvParser.read(line);
+    } catch {
+      this.#fail(
         `a quote in the middle of a cell; double it and quote the cell, or name the right separator with --colsep`,
       );
     }
+    if (cells === undefined) {
+      const { line: first = this.#line, length = 0 } = this.#open ?? {};
+      this.#open = { line: first, length: length + line.length + 1 };
+      if (this.#open.length > maxCommandBytes) this.end();
+      return undefined;
+    }
+    this.#open = undefined;
+    // The parser leaves no-break spaces, and the byte order marks of joined files. In quotes they may be meant.
+    return line.includes('"') ? cells : cells.map((cell) => trimmed(cell, trim));
   }
 
   #checkShape(row: Row, line: string): void {
-    const { csv = false, hasHeader = false, colsep = csv ? ',' : undefined } = this.#options;
+    const { csv = false, hasHeader = false, colsep } = this.#options;
     const doubt = (text: string): void =>
       csv || (hasHeader && colsep !== undefined) ? this.#fail(text) : this.#warn(text);
     if (!csv && row.some((cell) => cell.startsWith('"'))) doubt('a cell is quoted; --csv reads quotes');
     if (this.#width === undefined) {
       const bare = line.replace(/"[^"]*"/g, '');
-      const other = [';', '\t', ',', '|'].find(
+      const others = commonSeparators.filter(
         (mark) => bare.includes(mark) && row.some((cell) => cell.includes(mark)),
       );
-      const advice = `the separator seems to be ${JSON.stringify(other)}; name it with --colsep`;
+      const advice = (other: string): string =>
+        `the separator seems to be ${JSON.stringify(other)}; name it with --colsep`;
       if (/^sep=.$/.test(line))
         doubt('remove this line of a spreadsheet, and name the separator with --colsep');
-      if (other !== undefined && row.length === 1) doubt(advice);
-      else if (other === ';' && colsep === ',') this.#warn(advice); // with decimal commas
+      if (others[0] !== undefined && row.length === 1) doubt(advice(others[0]));
+      else if (others.includes(';') && this.#separator?.text === ',') this.#warn(advice(';')); // with decimal commas
       if (row.length > 1 && row.slice(1).every((cell) => cell === ''))
         this.#warn(`only the first cell is filled; ${titleAdvice}`);
       this.#width = row.length;
