@@ -54,7 +54,8 @@ export {
   policiesCheck,
   policyExportsOf,
 } from './policies/policy-module.ts';
-export { PolicyReporter, reportedPolicy, statusWithoutSessions } from './policies/policy-reporter.ts';
+export { PolicyReporter, statusWithoutSessions } from './policies/policy-reporter.ts';
+export { reportedPolicy } from './policies/reported-policy.ts';
 export { Batches } from './pool-element/batches.ts';
 export { poolElementChecks } from './pool-element/pool-element-options.ts';
 export { portProblem } from './pool-element/port-probe.ts';
