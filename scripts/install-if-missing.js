@@ -13,4 +13,4 @@ const run = (command, cwd) => execSync(command, { cwd, stdio: 'inherit' });
 for (const folder of ['.', ...process.argv.slice(2)])
   if (!existsSync(`${folder}/node_modules/.package-lock.json`))
     run('npm ci --include=dev --no-audit --no-fund', folder);
-if (!existsSync('packages/cli/dist/bundle')) run('npm run build');
+if (!existsSync('packages/cli/dist/bundle/command.js')) run('npm run build');

@@ -1,17 +1,18 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, relative } from 'node:path';
+import { join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Application } from 'typedoc';
 import { readOptions } from './command-line.ts';
 import { repositoryUrl } from './repository.ts';
 import { writeDocuments } from './site/documents.ts';
+import { modules, useImportNames } from './site/modules.ts';
 
 const help = `Builds a searchable site of the manual and the API reference, in dist/site. Its index.html needs no web server.
 
   npm run docs:site
 
-docs/README.md gives the pages and their order, and typedoc.json the entry points. The exit code is 1 after any warning, such as a broken link.
+docs/README.md gives the pages and their order, and the packages' exports the modules. The exit code is 1 after any warning, such as a broken link.
 `;
 readOptions(help, {});
 
@@ -21,8 +22,10 @@ try {
   const documents = await writeDocuments(root, folder, repositoryUrl);
   const typedoc = await Application.bootstrapWithPlugins({
     options: join(root, 'typedoc.json'),
+    entryPoints: modules.map(({ sourceFile }) => sourceFile.replaceAll(sep, '/')), // as globs
     ...documents,
   });
+  useImportNames(typedoc);
   const project = await typedoc.convert();
   if (project !== undefined) {
     typedoc.validate(project);

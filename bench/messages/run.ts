@@ -21,10 +21,10 @@ const { values } = parseArgs({
 const { warmUpRounds, rounds } = values.short
   ? { warmUpRounds: 0, rounds: 1 }
   : { warmUpRounds: 3, rounds: Number(values.rounds) };
-const packedLibrary = 'dist/npm/rserpool/dist/index.js';
-const ownLibrary = new URL(`../../${packedLibrary}`, import.meta.url);
+const ownLibrary = new URL('../../dist/npm/rserpool/dist/bundle/index.js', import.meta.url);
 const release = values['against-release'] ? lastRelease : undefined;
-const releasedLibrary = release && pathToFileURL(`${(await builtRelease(release)).root}/${packedLibrary}`);
+const releasedLibrary =
+  release && pathToFileURL(`${(await builtRelease(release)).root}/dist/npm/rserpool/dist/index.js`);
 
 interface Work {
   /** An upload sends as fast as it can. Requests wait for their replies, one at a time. */

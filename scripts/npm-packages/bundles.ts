@@ -1,64 +1,31 @@
-// The JavaScript of the packages for npm.
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+// The JavaScript of the packages for npm, other than what scripts/bundle.ts writes.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { build, type BuildOptions } from 'esbuild';
-import { splitBarrels } from './split-barrels.ts';
+import { forNode } from '../bundle/settings.ts';
+import { root } from '../entry-points.ts';
 
 /** Source files by the name of their bundle. */
 type Entries = Readonly<Record<string, string>>;
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const commonJs: BuildOptions = { format: 'cjs', outExtension: { '.js': '.cjs' } };
 
-const common: BuildOptions = {
-  absWorkingDir: root,
-  conditions: ['@rserpool/source'],
-  bundle: true,
-  platform: 'node',
-  target: 'node20.19',
-  logLevel: 'warning',
-};
-
-const commonJs: BuildOptions = {
-  format: 'cjs',
-  outExtension: { '.js': '.cjs' },
-  sourcesContent: false, // stack traces need no source text, and the maps of the ES modules have it
-};
-
-/**
- * Writes bundles with their source maps. A map names its sources relative to its own folder. So esbuild is told that the folder is `dist` of
- * the repository: the sources are then `../packages/NAME/src/...`, wherever the repository and `outdir` are.
- */
-async function buildWithMaps(outdir: string, options: BuildOptions): Promise<void> {
-  const { outputFiles } = await build({
-    ...common,
-    ...options,
-    outdir: 'dist',
-    sourcemap: true,
-    write: false,
-  });
-  mkdirSync(outdir, { recursive: true });
-  for (const { path, contents } of outputFiles) writeFileSync(join(outdir, basename(path)), contents);
+/** Writes NAME.js for each entry. */
+export async function bundleModules(entries: Entries, outdir: string, external: string[]): Promise<void> {
+  await build({ ...forNode, entryPoints: entries, outdir, external, format: 'esm', splitting: true });
 }
 
-/** Writes NAME.js for each entry and thread, and NAME.cjs for each entry: Jest cannot load ES modules by default. */
-export async function bundleLibrary(
-  entries: Entries,
-  threads: Entries,
-  outdir: string,
-  external: string[],
-): Promise<void> {
-  const entryPoints = { ...entries, ...threads };
-  const plugins = [splitBarrels(Object.values(entryPoints))];
-  await buildWithMaps(outdir, { entryPoints, external, format: 'esm', splitting: true, plugins });
-
+/** Writes NAME.cjs for each entry, because Jest cannot load ES modules by default. */
+export async function bundleCommonJs(entries: Entries, outdir: string, external: string[]): Promise<void> {
   // esbuild splits only ES modules. The entries share one file, and so their classes. Each runs only when it is required.
   const lines = Object.entries(entries).map(
     ([name, file]) => `exports['${name}'] = () => ({ ...require(${JSON.stringify(file)}) });`,
   );
-  await buildWithMaps(outdir, {
+  await build({
+    ...forNode,
     ...commonJs,
     stdin: { contents: lines.join('\n'), resolveDir: root, sourcefile: 'entries.cjs' },
+    outdir,
     entryNames: 'library',
     external,
     supported: { 'dynamic-import': false },
@@ -71,30 +38,13 @@ export async function bundleLibrary(
 
 /** Writes NAME.js, which imports nothing, so that a page can also load it without a bundler, and NAME.cjs. */
 export async function bundleBrowser(name: string, file: string, outdir: string): Promise<void> {
-  const options: BuildOptions = { platform: 'browser', target: 'es2022', entryPoints: { [name]: file } };
-  await buildWithMaps(outdir, { ...options, format: 'esm', minify: true });
-  await buildWithMaps(outdir, { ...options, ...commonJs });
-}
-
-/**
- * The simulator has dependencies, which an application that imports the library must not load. It has no source maps, because it tells its
- * own stack frames from those of a user's policy by the bundle's URL.
- */
-export async function bundleSimulator(folder: string, outdir: string, external: string[]): Promise<void> {
-  await build({
-    ...common,
-    entryPoints: {
-      simulator: join(folder, 'src/index.ts'),
-      'simulation-worker': join(folder, 'src/simulation-worker.ts'),
-    },
+  const options: BuildOptions = {
+    ...forNode,
+    platform: 'browser',
+    target: 'es2022',
+    entryPoints: { [name]: file },
     outdir,
-    external,
-    format: 'esm',
-    splitting: true,
-    banner: {
-      js: "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);",
-    },
-  });
-  // The simulator sends its own ES modules to threads and other hosts, so it has no second build.
-  writeFileSync(join(outdir, 'simulator.cjs'), "module.exports = require('./simulator.js');\n");
+  };
+  await build({ ...options, format: 'esm', minify: true });
+  await build({ ...options, ...commonJs });
 }

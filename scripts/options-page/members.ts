@@ -1,6 +1,6 @@
 // Reads the members of the library's exported types, with their comments, from the source.
-import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
+import { entryPointsOf } from '../entry-points.ts';
 
 export interface Member {
   readonly name: string;
@@ -14,10 +14,9 @@ export interface Member {
 }
 
 const longestSpeltType = 120;
-const pathOf = (entry: string): string =>
-  fileURLToPath(new URL(`../../packages/rserpool/src/${entry}.ts`, import.meta.url));
-const mainEntries = ['rpc/index', 'index'];
-const program = ts.createProgram([...mainEntries, 'rpc/handler', 'rpc/browser'].map(pathOf), {
+const sourceFiles = new Map(entryPointsOf('rserpool').map((entry) => [entry.specifier, entry.sourceFile]));
+const mainEntries = ['rserpool/rpc', 'rserpool'];
+const program = ts.createProgram([...sourceFiles.values()], {
   module: ts.ModuleKind.NodeNext,
   customConditions: ['@rserpool/source'],
   types: ['node'],
@@ -26,7 +25,7 @@ const program = ts.createProgram([...mainEntries, 'rpc/handler', 'rpc/browser'].
 const checker = program.getTypeChecker();
 
 function exportOf(entry: string, name: string): ts.Symbol | undefined {
-  const source = program.getSourceFile(pathOf(entry));
+  const source = program.getSourceFile(sourceFiles.get(entry) ?? '');
   const library = source && checker.getSymbolAtLocation(source);
   return library && checker.tryGetMemberInModuleExports(name, library);
 }

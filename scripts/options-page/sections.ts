@@ -8,7 +8,7 @@ export interface Section {
   /** A function gets the names of the options that `entry` shares with `rserpool/rpc`. */
   readonly introduction: string | ((sharedNames: string) => string);
   /** The entry point that exports the types, if not `rserpool/rpc` or `rserpool`. The section then has the options that those lack. */
-  readonly entry?: 'rpc/handler' | 'rpc/browser';
+  readonly entry?: string;
   /** The section has the options that these types share with no other type. Of a result, it has all members of each type. */
   readonly types: readonly string[];
   /** These come first, in this order. The others follow as in the source. */
@@ -122,7 +122,7 @@ export const sections: readonly Section[] = [
     ) => `\`handler(handlers, options)\` from \`rserpool/rpc/handler\` makes [a route for web pages](../rpc/frameworks.md#mounting-a-handler). It needs \`pool\`, \`methods\` and a state key.
 
 Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames} and \`key\`. It joins no pool and holds no connections, so it rejects others, such as \`maxSessions\`. Its own options follow.`,
-    entry: 'rpc/handler',
+    entry: 'rserpool/rpc/handler',
     types: ['HandlerOptions'],
     first: 'pool origins forwardHeaders',
     omitted: ['key'],
@@ -131,7 +131,7 @@ Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames} and \
     heading: '## `rserpool/rpc/browser`',
     introduction:
       '`connect(url, options)` of [the browser client](../rpc/browser.md) takes these options. The URL is that of a `handler`, or of a pool at a gateway.',
-    entry: 'rpc/browser',
+    entry: 'rserpool/rpc/browser',
     types: ['PageOptions'],
     first: 'timeoutMs headers fetch onReconnect',
     absentByDefault: ['headers', 'fetch', 'onReconnect'],
@@ -140,7 +140,7 @@ Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames} and \
     heading: '### Options of a browser session',
     introduction:
       '`client.session(options)` takes these options. `clearSession(session)` removes what the session has stored.',
-    entry: 'rpc/browser',
+    entry: 'rserpool/rpc/browser',
     types: ['StoredSessionOptions', 'TokenSessionOptions'],
     first: 'storage name',
     absentByDefault: ['storage'],
@@ -148,7 +148,7 @@ Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames} and \
   {
     heading: '### Options of a browser call',
     introduction: 'Every remote method takes these options as its second argument.',
-    entry: 'rpc/browser',
+    entry: 'rserpool/rpc/browser',
     types: ['CallOptions'],
     absentByDefault: ['signal', 'key'],
   },
@@ -156,7 +156,7 @@ Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames} and \
     heading: '### What `unfinished` returns',
     introduction:
       "`await unfinished(session)` returns the session's unfinished call, or `undefined`. The call has its `method`, its `input` and these members.",
-    entry: 'rpc/browser',
+    entry: 'rserpool/rpc/browser',
     types: ['ResumableCall'],
     isResult: true,
     omitted: ['method', 'input'],

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// A small launcher: the command itself is bundled from ../src (bundle.js).
+// A small launcher: the command itself is bundled from ../src by scripts/bundle.ts.
 import { existsSync } from 'node:fs';
 import { checkNode } from './check-node.js';
 
@@ -14,7 +14,7 @@ process.stderr.on('error', () => undefined); // there is nowhere left to report 
 
 // An install from a git URL has only the second.
 const built = ['..', '../../../dist/npm/rserpool']
-  .map((folder) => new URL(`${folder}/dist/bundle/index.js`, import.meta.url))
+  .map((folder) => new URL(`${folder}/dist/bundle/command.js`, import.meta.url))
   .find((file) => existsSync(file));
 if (built !== undefined) {
   void run(built);

@@ -22,15 +22,15 @@ async function sourcesLoadedBy(line: string): Promise<string[]> {
   const command = new CliProcess(line.split(' '), { nodeOptions });
   await command.end();
   const chunks = JSON.parse(await command.line('["file:', 'stderr')) as string[];
-  return chunks.flatMap((url) => {
-    const map = JSON.parse(readFileSync(new URL(`${url}.map`), 'utf8')) as { sources: string[] };
-    return map.sources;
-  });
+  // esbuild names the source of each part in a comment.
+  const sourcesIn = (url: string): string[] =>
+    readFileSync(new URL(url), 'utf8').match(/(?<=^\/\/ )packages\/\S+$/gm) ?? [];
+  return [...new Set(chunks.flatMap(sourcesIn))];
 }
 
 async function commandsLoadedBy(line: string): Promise<string[]> {
   const sources = await sourcesLoadedBy(line);
-  return sources.flatMap((path) => /(?<=^\.\.\/\.\.\/src\/commands\/).+/.exec(path) ?? []).sort();
+  return sources.flatMap((path) => /(?<=^packages\/cli\/src\/commands\/).+/.exec(path) ?? []).sort();
 }
 
 test.each([

@@ -1,34 +1,98 @@
-// How the library is cut into chunks, and its source maps.
+// What the packages contain, and what each entry point loads.
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { buildSync } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { nodeSourcesOf } from '../../../scripts/entry-points.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const project = mkdtempSync(join(tmpdir(), 'rserpool-bundles-'));
 const modules = join(project, 'node_modules');
-const dist = join(modules, 'rserpool/dist');
+const dist = join(modules, 'rserpool/dist/bundle');
 
 beforeAll(() => {
   execFileSync(process.execPath, ['--import', 'tsx', 'scripts/npm-packages.ts', modules], { cwd: root });
 });
 afterAll(() => rmSync(project, { recursive: true }));
 
-const sourcesOf = (map: string): string[] =>
-  (JSON.parse(readFileSync(map, 'utf8')) as { sources: string[] }).sources;
+const textOf = (file: string): string => readFileSync(join(dist, file), 'utf8');
+const sizeBytesOf = (paths: readonly string[]): number =>
+  paths.reduce((sum, path) => sum + statSync(path).size, 0);
+const filesIn = (folder: string): string[] =>
+  readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .map((file) => join(folder, file))
+    .filter((path) => statSync(path).isFile());
 
-/** What importing these bundles loads. */
-function loadedBy(...entries: string[]): { sources: string[]; builtIns: Set<string> } {
-  const [chunks, builtIns] = [new Set(entries), new Set<string>()];
+/** esbuild names the source of each part in a comment. */
+const sourcesIn = (code: string): string[] => [
+  ...new Set(code.match(/(?<=^\s*\/\/ )(packages|node_modules)\/\S+$/gm)),
+];
+
+/** The other projects among these sources. */
+const packagesAmong = (sources: readonly string[]): string[] => [
+  ...new Set(sources.flatMap((path) => /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? [])),
+];
+
+/** What importing a bundle loads. */
+function loadedBy(entry: string): { files: string[]; sources: string[]; builtIns: Set<string> } {
+  const [chunks, builtIns] = [new Set([entry]), new Set<string>()];
   for (const chunk of chunks)
-    for (const [, path = ''] of readFileSync(join(dist, chunk), 'utf8').matchAll(
-      /(?:from|^import) "(.+)";$/gm,
-    ))
+    for (const [, path = ''] of textOf(chunk).matchAll(/(?:from|^import) "(.+)";$/gm))
       (path.startsWith('./') ? chunks : builtIns).add(path);
-  return { sources: [...chunks].flatMap((chunk) => sourcesOf(join(dist, `${chunk}.map`))), builtIns };
+  const files = [...chunks].map((chunk) => join(dist, chunk));
+  return { files, sources: [...chunks].map(textOf).flatMap(sourcesIn), builtIns };
 }
+
+test('the unpacked package has at most 13 MB', () => {
+  expect(sizeBytesOf(filesIn(join(modules, 'rserpool')))).toBeLessThanOrEqual(13e6);
+});
+
+/** Both the code and the number of files decide how long an import takes. `bench/import` measures that. */
+const limits: Readonly<Record<string, { kilobytes: number; files: number; packages?: string[] }>> = {
+  index: { kilobytes: 1720, files: 20 },
+  rpc: { kilobytes: 2300, files: 28 },
+  'rpc-handler': { kilobytes: 830, files: 16 },
+  'rpc-testing': { kilobytes: 2300, files: 26 },
+  agent: { kilobytes: 1260, files: 17 },
+  operations: { kilobytes: 1240, files: 18 },
+  simulator: { kilobytes: 1000, files: 25, packages: ['csv-parse', 'csv-stringify'] },
+};
+const textDecoder = '@exodus/bytes';
+
+describe.each(Object.keys(nodeSourcesOf('rserpool')))('importing %s.js', (name) => {
+  const { kilobytes = 0, files = 0, packages = [] } = limits[name] ?? {};
+
+  test(`loads at most ${kilobytes} kB in ${files} files`, () => {
+    const loaded = loadedBy(`${name}.js`).files;
+    expect(sizeBytesOf(loaded) / 1000).toBeLessThanOrEqual(kilobytes);
+    expect(loaded.length).toBeLessThanOrEqual(files);
+  });
+
+  test("loads nothing of the command, and no other project's code that it does not need", () => {
+    const { sources } = loadedBy(`${name}.js`);
+    expect(sources).toContainEqual(expect.stringMatching(/^packages\/wire\//));
+    expect(sources.filter((path) => /^packages\/(cli|demo|jobs|sara)\//.test(path))).toEqual([]);
+    expect(
+      packagesAmong(sources)
+        .filter((each) => each !== textDecoder)
+        .sort(),
+    ).toEqual(packages);
+  });
+
+  test('needs no `require`, which bundlers warn about', () => {
+    const code = loadedBy(`${name}.js`).files.map((file) => readFileSync(file, 'utf8'));
+    expect(code.join().match(/createRequire\d*\(import\.meta|typeof require\b/g)).toBeNull();
+  });
+});
+
+test('rserpool loads nothing of rserpool/operations', () => {
+  const operations: unknown = expect.stringMatching(/^packages\/operations\//);
+  expect(loadedBy('operations.js').sources).toContainEqual(operations);
+  expect(loadedBy('index.js').sources).not.toContainEqual(operations);
+});
 
 test.each([
   'pool-engine/src/registrar/',
@@ -53,42 +117,62 @@ test.each(['node:dgram', 'node:tls', 'node:worker_threads'])(
   },
 );
 
-test('no module is in two chunks, so the entries share all module state', () => {
-  const { sources } = loadedBy(
-    'index.js',
-    'agent.js',
-    'operations.js',
-    'rpc.js',
-    'rpc-handler.js',
-    'rpc-testing.js',
-  );
-  expect(sources).toEqual([...new Set(sources)]);
+test('no module is in two chunks, so the entries and the command share all module state', () => {
+  const sources = readdirSync(dist)
+    .filter((file) => file.endsWith('.js'))
+    .map(textOf)
+    .flatMap(sourcesIn);
+  expect(sources).toContain('packages/pool/src/registrar/registrar.ts');
+  expect(sources.filter((path, index) => sources.indexOf(path) !== index)).toEqual([]);
 });
 
-test('each source map that a bundle names exists, and has no path of this machine', () => {
-  const bundles = readdirSync(modules, { recursive: true, encoding: 'utf8' }).filter((file) =>
-    /\.c?js$/.test(file),
-  );
-  const maps = bundles.flatMap((file) => {
-    const name = /^\/\/# sourceMappingURL=(.+)/m.exec(readFileSync(join(modules, file), 'utf8'))?.[1];
-    return name === undefined ? [] : [join(modules, dirname(file), name)];
-  });
-  expect(maps).toEqual(
-    expect.arrayContaining(
-      ['rserpool', 'sctp', 'opentelemetry'].map((name) => join(modules, name, 'dist/index.js.map')),
-    ),
-  );
-  const inRepository = /^\.\.\/(packages\/|node_modules\/|entries\.cjs$)/;
-  expect(maps.flatMap(sourcesOf).filter((source) => !inRepository.test(source))).toEqual([]);
-  expect(maps.filter((map) => readFileSync(map, 'utf8').includes(join(root, 'packages')))).toEqual([]);
+test('no file is a source map, names one, or has a path of this machine', () => {
+  const unwanted = (path: string): boolean => {
+    const text = readFileSync(path, 'utf8');
+    return path.endsWith('.map') || /^\/\/# sourceMappingURL=/m.test(text) || text.includes(root);
+  };
+  expect(filesIn(modules).filter(unwanted)).toEqual([]);
+});
+
+test('all bundled code of other projects has its licence, and is in the inventory', () => {
+  const bundledIn = (name: string): string[] =>
+    packagesAmong(
+      filesIn(join(modules, name, 'dist')).flatMap((path) => sourcesIn(readFileSync(path, 'utf8'))),
+    );
+  const bundled = bundledIn('rserpool');
+  const inventory = JSON.parse(textOf('third-party-packages.json')) as { name: string }[];
+  const licences = `\n${textOf('third-party-licences.txt')}`;
+  expect(bundled).toContain('commander');
+  expect(inventory.map(({ name }) => name)).toEqual(expect.arrayContaining(bundled));
+  expect(bundled.filter((name) => !licences.includes(`\n${name} `))).toEqual([]);
+  // These have no such files.
+  expect([...bundledIn('sctp'), ...bundledIn('opentelemetry')]).toEqual([]);
+});
+
+test.each(['esm', 'cjs'] as const)('an application that bundles the library as %s runs', (format) => {
+  const contents = `
+    import { Registrar, silent } from 'rserpool';
+    import { listServers } from 'rserpool/operations';
+    import { connect, serve } from 'rserpool/rpc';
+    Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', log: silent }).then(async (registrar) => {
+      const options = { registrars: [registrar.asapAddress], log: silent };
+      await serve('greeter', { hello: () => 'Hello' }, { ...options, methods: ['hello'] });
+      console.log(await connect('greeter', options).hello(), typeof listServers);
+      process.exit();
+    });`;
+  const outfile = join(project, format === 'esm' ? 'bundled.mjs' : 'bundled.cjs');
+  const stdin = { contents, resolveDir: project };
+  const { warnings } = buildSync({ stdin, outfile, format, bundle: true, platform: 'node' });
+  expect(warnings).toEqual([]);
+  expect(execFileSync(process.execPath, [outfile], { encoding: 'utf8' })).toBe('Hello function\n');
 });
 
 describe.each([
   ['ES modules', 'await import', '--input-type=module'],
   ['CommonJS', 'require', '--no-experimental-require-module'],
 ])('as %s', (_format, load, flag) => {
-  const run = (code: string, ...flags: string[]): string =>
-    execFileSync(process.execPath, [flag, ...flags, '-e', code], { cwd: project, encoding: 'utf8' }).trim();
+  const run = (code: string): string =>
+    execFileSync(process.execPath, [flag, '-e', code], { cwd: project, encoding: 'utf8' }).trim();
 
   test.each(['agent', 'operations', 'rpc', 'rpc/handler', 'rpc/testing'])(
     'rserpool/%s can be loaded first, and classes are shared',
@@ -107,14 +191,8 @@ describe.each([
     expect(run(code)).toBe('true');
   });
 
-  test.each([
-    ['rserpool/rpc/handler', 'handler({}, {})'],
-    ['rserpool/rpc/browser', 'clearSession({})'],
-  ])('a stack from %s names the TypeScript line that made the error', (entry, call) => {
-    const code = `try { (${load}('${entry}')).${call} } catch (error) { console.log(error.stack) }`;
-    const stack = run(code, '--enable-source-maps');
-    const [, file = '', line] = /node_modules\/rserpool\/(packages\/.+\.ts):(\d+):/.exec(stack) ?? [];
-    expect(file, stack).not.toBe('');
-    expect(readFileSync(join(root, file), 'utf8').split('\n')[Number(line) - 1]).toMatch(/new \w*Error\(/);
+  test('a stack names the functions of the library', () => {
+    const code = `try { (${load}('rserpool/rpc/handler')).handler({}, {}) } catch (error) { console.log(error.stack) }`;
+    expect(run(code)).toMatch(/^\s+at (\w+\.)?handler\d* \(.*rserpool.dist.bundle/m);
   });
 });

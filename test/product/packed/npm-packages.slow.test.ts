@@ -77,7 +77,7 @@ test('it needs no other package, and has no leftovers', () => {
   ]);
   const files = readdirSync(join(project, 'node_modules/rserpool'), { recursive: true }).map(String);
   expect(files).toEqual(expect.arrayContaining(['LICENSE', 'README.md']));
-  expect(files.filter((file) => /tsbuildinfo|ts\.map$|bundle.*\.map$|(?<!\.d)\.ts$/.test(file))).toEqual([]);
+  expect(files.filter((file) => /tsbuildinfo|\.map$|(?<!\.d)\.ts$/.test(file))).toEqual([]);
 });
 
 test.each(['rserpool', 'sctp', 'opentelemetry'])(
@@ -138,18 +138,6 @@ test('import and require share their types, with what a program adds to them', (
     output: '',
   });
   expect(run(process.execPath, ['indirect.mjs'])).toEqual({ code: 0, output: 'function' });
-});
-
-test('the repository, which an install from git gets, has the same entries', () => {
-  const entriesOf = (folder: string): unknown => {
-    const text = readFileSync(join(root, folder, 'package.json'), 'utf8').replaceAll(
-      'dist/npm/rserpool/',
-      '',
-    );
-    const { exports, typesVersions } = JSON.parse(text) as Record<string, unknown>;
-    return { exports, typesVersions };
-  };
-  expect(entriesOf('.')).toEqual(entriesOf('dist/npm/rserpool'));
 });
 
 test('strict types, and a program that works: import, with @rserpool/opentelemetry', () => {
@@ -252,32 +240,6 @@ test('the manual lists and drains servers from a program, with import and with r
       code: 0,
       output: 'web-1 serving\nweb-2 serving\nno call runs on web-1\ntrue',
     });
-});
-
-test('the library loads nothing of rserpool/operations or from npm, and all bundled code has its licence', () => {
-  const dist = join(project, 'node_modules/rserpool/dist');
-  const textOf = (file: string) => readFileSync(join(dist, file), 'utf8');
-  const loaded = new Set(['index.js']);
-  for (const file of loaded)
-    for (const [, imported = ''] of textOf(file).matchAll(/(?:from|import) "\.\/(.+)"/g))
-      loaded.add(imported);
-  expect(loaded.size).toBeGreaterThan(1);
-  // esbuild names the source of each part in a comment.
-  expect(textOf('operations.js')).toContain('// packages/operations/');
-  expect(
-    [...loaded].flatMap(
-      (file) => textOf(file).match(/^\/\/ (packages\/operations|.*node_modules)\/.*/gm) ?? [],
-    ),
-  ).toEqual([]);
-
-  const code = readdirSync(dist)
-    .filter((file) => /\.c?js$/.test(file))
-    .map(textOf)
-    .join('\n');
-  const bundled = new Set(code.match(/(?<=^\/\/ .*node_modules\/)(@[^/]+\/)?[^/]+(?!.*node_modules)/gm));
-  const licences = `\n${textOf('bundle/third-party-licences.txt')}`;
-  expect(bundled.size).toBeGreaterThan(0);
-  expect([...bundled].filter((name) => !licences.includes(`\n${name} `))).toEqual([]);
 });
 
 /** Strictly, also the declarations of packages. */

@@ -1,6 +1,7 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
+import { type EntryPoint, entryPointsOf, publishedPackages } from '../../../scripts/entry-points.ts';
 
 /** Something to import, with the file of its declarations. */
 export interface Module {
@@ -8,33 +9,28 @@ export interface Module {
   readonly file: string;
 }
 
-interface Manifest {
-  readonly name: string;
-  readonly exports?: Readonly<Record<string, { readonly types?: string }>>;
-}
-
-const packedPackages = new Set(['rserpool', '@rserpool/sctp', '@rserpool/opentelemetry']);
-/** Entries that scripts/npm-packages.ts takes from other packages. */
-const packedAs = new Map([
-  ['@rserpool/gateway/agent', 'rserpool/agent'],
-  ['@rserpool/operations/operations', 'rserpool/operations'],
-  ['@rserpool/simulator', 'rserpool/simulator'],
-]);
+/** The tree of 0.8.0 has these entry points only in other packages, by their folder and subpath there. */
+const outsideRserpool = [
+  { name: 'rserpool/agent', folder: 'gateway', subpath: './agent' },
+  { name: 'rserpool/operations', folder: 'operations', subpath: './operations' },
+  { name: 'rserpool/simulator', folder: 'simulator', subpath: '.' },
+];
 
 /** The entry points of a built work tree that users can install. */
 export function modulesOf(root: string): Module[] {
-  return readdirSync(join(root, 'packages')).flatMap((folder) => {
-    const manifest = join(root, 'packages', folder, 'package.json');
-    if (!existsSync(manifest)) return [];
-    const { name: owner, exports = {} } = JSON.parse(readFileSync(manifest, 'utf8')) as Manifest;
-    return Object.entries(exports).flatMap(([path, { types }]): Module[] => {
-      if (types === undefined) return [];
-      const [name, file] = [owner + path.slice(1), join(manifest, '..', types)];
-      const packedName = packedAs.get(name);
-      if (packedName !== undefined) return [{ name: packedName, file }];
-      return packedPackages.has(owner) && path !== './internal' ? [{ name, file }] : [];
-    });
-  });
+  const entriesIn = (folder: string): EntryPoint[] =>
+    existsSync(join(root, 'packages', folder)) ? entryPointsOf(folder, root) : [];
+  const listed = publishedPackages
+    .flatMap(entriesIn)
+    .map(({ specifier, declarationFile }) => ({ name: specifier, file: declarationFile }));
+  const unlisted = outsideRserpool
+    .filter(({ name }) => !listed.some((module) => module.name === name))
+    .flatMap(({ name, folder, subpath }) =>
+      entriesIn(folder)
+        .filter((entry) => entry.subpath === subpath)
+        .map(({ declarationFile }) => ({ name, file: declarationFile })),
+    );
+  return [...listed, ...unlisted];
 }
 
 /**

@@ -20,34 +20,37 @@ import { typeSurface } from './types.ts';
 
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
 
-/** A work tree with a copy of the built library, whose declarations are edited. */
-function treeWith(edits: Readonly<Record<string, (text: string) => string>>): string {
+/**
+ * A work tree with a copy of the built entry points and of RPC, whose declarations are edited.
+ * @param edits by the file's path in `dist` of the edited package
+ */
+function treeWith(edits: Readonly<Record<string, (text: string) => string>>, edited = 'rserpool'): string {
   const root = mkdtempSync(join(tmpdir(), 'rserpool-surface-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  const [from, to] = [join(repository, 'packages/rserpool'), join(root, 'packages/rserpool')];
-  mkdirSync(to, { recursive: true });
+  const packages = join(root, 'packages');
+  for (const name of ['rserpool', 'rpc'])
+    for (const part of ['package.json', 'dist'])
+      cpSync(join(repository, 'packages', name, part), join(packages, name, part), {
+        recursive: true,
+        filter: (path) => !/\.(js|map)$/.test(path),
+      });
   symlinkSync(join(repository, 'node_modules'), join(root, 'node_modules'), 'junction');
-  cpSync(join(from, 'package.json'), join(to, 'package.json'));
-  cpSync(join(from, 'dist'), join(to, 'dist'), {
-    recursive: true,
-    filter: (path) => !/\.(js|map)$/.test(path),
-  });
-  for (const [file, edit] of Object.entries(edits))
-    writeFileSync(join(to, 'dist', file), edit(readFileSync(join(to, 'dist', file), 'utf8')));
+  mkdirSync(join(packages, 'node_modules/@rserpool'), { recursive: true });
+  symlinkSync(join(packages, 'rpc'), join(packages, 'node_modules/@rserpool/rpc'), 'junction');
+  for (const [file, edit] of Object.entries(edits)) {
+    const path = join(packages, edited, 'dist', file);
+    writeFileSync(path, edit(readFileSync(path, 'utf8')));
+  }
   return root;
 }
 
-/** Like `treeWith`, with these replacements in all declarations. */
+/** Like `treeWith`, with these replacements in all declarations of RPC. */
 function treeWithReplacements(...replacements: readonly (readonly [string, string])[]): string {
-  const files = readdirSync(join(repository, 'packages/rserpool/dist'), {
-    recursive: true,
-    encoding: 'utf8',
-  });
+  const files = readdirSync(join(repository, 'packages/rpc/dist'), { recursive: true, encoding: 'utf8' });
   const edit = (text: string): string =>
     replacements.reduce((edited, [from, to]) => edited.replaceAll(from, to), text);
-  return treeWith(
-    Object.fromEntries(files.filter((file) => file.endsWith('.d.ts')).map((file) => [file, edit])),
-  );
+  const declarations = files.filter((file) => file.endsWith('.d.ts'));
+  return treeWith(Object.fromEntries(declarations.map((file) => [file, edit])), 'rpc');
 }
 
 function surfaceOf(declarations: string): Entry[] {

@@ -10,7 +10,7 @@ import { clientOptions, clientSettings, elementSettings } from '../settings/shar
 import { isUnderNohup } from './nohup.ts';
 import { muteVariables } from './mute-ssh.ts';
 
-/** Written by bundle.js. The path is the same from the source, from the bundle, and in the installed package. */
+/** Written by scripts/bundle.ts. The path is the same from the source, from the bundle, and in the installed package. */
 const workerPath = (): string => fileURLToPath(new URL('../../dist/bundle/job-worker.cjs', import.meta.url));
 
 /** How a command that sends jobs gets its machines. */

@@ -170,7 +170,7 @@ function runOptionsOf(
     stallTimeoutMs,
     onWarning: warn,
     onFailure: failurePrinter(),
-    // bundle.js defines the commit.
+    // scripts/bundle.ts defines the commit.
     version: `rserpool ${version}, commit ${process.env['RSERPOOL_BUILT_FROM'] ?? 'unknown'}`,
     ...(!values.quiet && process.stderr.isTTY && { onProgress: progressLine() }),
     ...(store !== undefined && { store }),

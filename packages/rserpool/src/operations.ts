@@ -1,0 +1,2 @@
+// `rserpool/operations`: lists and drains servers, and makes credentials.
+export * from '@rserpool/operations/operations';

@@ -1,0 +1,2 @@
+// `rserpool/simulator`: simulations that compare load balancing policies.
+export * from '@rserpool/simulator';
