@@ -6,7 +6,10 @@ import type { Failure } from './task.ts';
 const ownFolder = new URL(import.meta.url.includes('/campaign/failure.') ? '../../..' : '.', import.meta.url)
   .href;
 
-/** What has ended a run, with the innermost line that is neither Node's nor the simulator's. */
+/** A policy may import the library. On another host it gets a copy of its own, which is not in `ownFolder`. */
+const inLibrary = /[\\/]node_modules[\\/]rserpool[\\/]/;
+
+/** What has ended a run, with the innermost line that is not Node's, the simulator's or the library's. */
 export function failureOf(thrown: unknown): Failure {
   const { message, stack } = describeThrown(thrown);
   // The loader's error has the exception of the policy's file as its cause.
@@ -17,7 +20,7 @@ export function failureOf(thrown: unknown): Failure {
   const places = frames.flatMap(
     (frame) => /(?:file:\/\/\/|(?<=\(|at )\/|[A-Z]:\\).*:\d+(?=:\d+\)?$)/.exec(frame) ?? [],
   );
-  const place = places.find((each) => !each.startsWith(ownFolder));
+  const place = places.find((each) => !each.startsWith(ownFolder) && !inLibrary.test(each));
   const at = place?.startsWith('file:') === true ? fileURLToPath(place) : place;
   if (at !== undefined) return { failure: `${message}, at ${at}`, stack: frames.join('\n') };
   return { failure: message, stack: inner === undefined ? frames.join('\n') : '' };
