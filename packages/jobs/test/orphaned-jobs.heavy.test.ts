@@ -272,7 +272,7 @@ describe('a log as an editor or a crash leaves it', () => {
   });
 
   test.each([
-    ['log, line 2 is not valid UTF-8', (text: string) => Buffer.from(text, 'latin1')],
+    ['log is not valid UTF-8', (text: string) => Buffer.from(text, 'latin1')],
     ['in UTF-8', (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
     ['in UTF-8', (text: string) => Buffer.from(text, 'utf16le').swap16()],
   ])('is refused in another encoding: %s', async (cause, change) => {

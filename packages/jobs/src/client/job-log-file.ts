@@ -15,12 +15,12 @@ export function* readJobLog(path: string, tell: (text: string) => void): Generat
   let [number, hasTold] = [0, false];
   for (const data of logLinesOf(path)) {
     const place = `${path}, line ${++number}`;
+    const line = withoutEnd(data).toString();
     if (!isWhole(data)) {
-      if (loggedJob(data.toString()) !== undefined)
+      if (loggedJob(line) !== undefined)
         tell(`${place}: the line has no end, so it may be cut off, and makes no job done`);
       return;
     }
-    const line = textOf(withoutEnd(data), place);
     if (!hasTold && isMangled(line)) {
       tell(
         `${place}: expected nine columns with tabs between them, and no quotes around them; such lines make no job done`,
@@ -37,11 +37,8 @@ export function* readJobLog(path: string, tell: (text: string) => void): Generat
  * @throws RSerPoolError invalid-argument if the file is no job log in UTF-8
  */
 export function* readLoggedJobs(path: string): Generator<LoggedJob> {
-  let number = 0;
   for (const data of logLinesOf(path)) {
-    number++;
-    // A crash can cut a character in two, which is no error of the user.
-    const line = isWhole(data) ? textOf(withoutEnd(data), `${path}, line ${number}`) : data.toString();
+    const line = withoutEnd(data).toString();
     const job = isMangled(line) ? undefined : loggedJob(line);
     if (job !== undefined && (isWhole(data) || !job.hasSucceeded)) yield job;
   }
@@ -64,13 +61,19 @@ export function openJobLog(path: string): { readonly file: RecordFile; readonly 
 /** Commands are logged with their CRs. So a CR ends a line only if another line of a log follows it, or nothing. */
 const nextLogLine = /\r*(\d+(\t[^\t\r]*){5}(\t-?\d+){2}\t|Seq\t|\n?$)/y;
 
+/** To make a decoder for each line would take most of the time. */
+const linesPerBatch = 1_000;
+
+/** The lines with their ends. All that have one are valid UTF-8. */
 function* logLinesOf(path: string): Generator<Buffer> {
   let isFirst = true;
+  const batch: Buffer[] = [];
   for (const line of linesOf(path, nextLogLine)) {
     if (isFirst) checkFirstLine(line.toString().trim(), path);
     isFirst = false;
-    yield line;
+    if (batch.push(line) === linesPerBatch) yield* checked(batch.splice(0), path);
   }
+  yield* checked(batch, path);
 }
 
 /** UTF-16 does not pass, because the run would append UTF-8 to it. */
@@ -81,10 +84,11 @@ function checkFirstLine(line: string, path: string): void {
     );
 }
 
-/** A NUL stands for a line break in a command. */
-function textOf(line: Buffer, place: string): string {
+/** A NUL stands for a line break in a command. A line that a crash has cut off can end inside a character. */
+function checked(lines: readonly Buffer[], path: string): readonly Buffer[] {
   try {
-    return decodeText(line, place, { allowNul: true });
+    decodeText(Buffer.concat(lines.filter(isWhole)), path, { allowNul: true });
+    return lines;
   } catch (thrown) {
     throw wrongInput(thrown);
   }
