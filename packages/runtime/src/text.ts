@@ -36,7 +36,7 @@ export function readTextSync(path: string): string {
 }
 
 /**
- * Decodes an input as it arrives, like {@link decodeText}. No part is empty or ends inside a CRLF, so {@link splitLines} can take each part.
+ * Decodes an input as it arrives, like {@link decodeText}. No part is empty or ends inside a line end, so {@link splitLines} can take each part.
  * @throws TextEncodingError when it reaches the chunk with the bad bytes
  */
 export async function* decodeTextStream(
@@ -46,19 +46,19 @@ export async function* decodeTextStream(
 ): AsyncGenerator<string, void> {
   let decode: Decode | undefined;
   let undecoded: Uint8Array = new Uint8Array();
-  let heldReturn = '';
+  let heldReturns = '';
   for await (const chunk of chunks) {
     undecoded = undecoded.length === 0 ? chunk : Buffer.concat([undecoded, chunk]);
     if (decode === undefined && undecoded.length < utf16MarkBytes) continue;
     decode ??= createDecoder(undecoded, name, options);
-    const text = heldReturn + decode(undecoded, { stream: true });
+    const text = heldReturns + decode(undecoded, { stream: true });
     undecoded = new Uint8Array();
-    heldReturn = text.endsWith('\r') ? '\r' : '';
-    const part = text.slice(0, text.length - heldReturn.length);
+    heldReturns = /\r*$/.exec(text.slice(-2))?.[0] ?? '';
+    const part = text.slice(0, text.length - heldReturns.length);
     if (part !== '') yield part;
   }
   decode ??= createDecoder(undecoded, name, options);
-  const lastPart = heldReturn + decode(undecoded, { stream: false });
+  const lastPart = heldReturns + decode(undecoded, { stream: false });
   if (lastPart !== '') yield lastPart;
 }
 
@@ -72,9 +72,12 @@ export function transcodeToUtf8(bytes: Buffer, name: string): Buffer {
   return encoding === 'utf-8' ? bytes : Buffer.from(decodeText(bytes, name, { allowNul: true }));
 }
 
-/** Splits at LF, CRLF and CR. As with `String.split`, the last item is what follows the last line end, and may be empty. */
+/**
+ * Splits at LF, CRLF and CR. CR CR LF is one line end too: Windows makes it of a CRLF that a program writes in text mode, as Python's `csv`
+ * does. As with `String.split`, the last item is what follows the last line end, and may be empty.
+ */
 export function splitLines(text: string): string[] {
-  return text.split(/\r\n?|\n/);
+  return text.split(/\r{0,2}\n|\r/);
 }
 
 type Decode = (bytes: Uint8Array, options: { readonly stream: boolean }) => string;

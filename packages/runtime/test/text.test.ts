@@ -90,3 +90,11 @@ it('reads a file, and names its path if it is rejected', async () => {
 it('ends a line at LF, CRLF and CR, and nowhere else', () => {
   expect(splitLines('a\nb\r\nc\rd\n\re\u2028f\n')).toEqual(['a', 'b', 'c', 'd', '', 'e\u2028f', '']);
 });
+
+// An empty line between the values of a list would be a job.
+it.each([1, 2, 3, 100])('takes CR CR LF for one line end, in chunks of %i bytes', async (size) => {
+  const lines = [''];
+  for (const part of await partsOf(Buffer.from('a\r\r\nb\r\rc\r\r\n'), size))
+    lines.push(...splitLines((lines.pop() ?? '') + part));
+  expect(lines).toEqual(['a', 'b', '', 'c', '']);
+});
