@@ -53,6 +53,9 @@ function layerRule(name) {
   };
 }
 
+/** These import nothing, so engines may use them. */
+const pureRuntime = '^packages/runtime/src/(quantities|private-addresses)\\.ts$';
+
 const engineFolders = [
   '^packages/(wire|pool-engine|rpc-engine|capture|virtual-network)/src/',
   '^packages/jobs/src/engine/',
@@ -83,9 +86,11 @@ module.exports = {
     {
       name: 'dependency-free',
       severity: 'error',
-      comment: 'the engines, the transports and the library depend on nothing from npm',
+      comment:
+        'the engines, the transports and the library depend on nothing from npm, except to decode text and CSV',
       from: {
         path: '^packages/(runtime|wire|pool-engine|sctp|virtual-network|transport|capture|pool|rpc-engine|rpc|rserpool)/src/',
+        pathNot: '^packages/runtime/src/(text|csv)\\.ts$',
       },
       to: { path: 'node_modules/' },
     },
@@ -100,8 +105,9 @@ module.exports = {
       severity: 'error',
       comment: 'it would give them the real clock, and modules of Node',
       from: { path: engineFolders },
-      to: { path: '^packages/runtime/' },
+      to: { path: '^packages/runtime/', pathNot: pureRuntime },
     },
+    { name: 'pure-runtime-imports-nothing', severity: 'error', from: { path: pureRuntime }, to: {} },
     {
       name: 'sctp-association-below-endpoint',
       severity: 'error',

@@ -62,6 +62,8 @@ const plants: readonly Plant[] = [
   ...engineFolders.map((folder): Plant => ['engines-without-io', `${folder}/io.ts`, 'node:fs']),
   ...engineFiles.map((file): Plant => ['engines-without-io', file, 'node:fs']),
   ['engines-without-runtime', 'sctp/src/association/clock.ts', '../../../runtime/src/index.ts'],
+  ['pure-runtime-imports-nothing', 'runtime/src/quantities.ts', 'node:fs'],
+  ['pure-runtime-imports-nothing', 'runtime/src/private-addresses.ts', './index.ts'],
   ['sctp-association-below-endpoint', 'sctp/src/association/up.ts', '../endpoint/index.ts'],
   ['not-to-unresolvable', 'cli/src/missing.ts', './nowhere.ts'],
 ];
