@@ -2,9 +2,8 @@
 import { readFileSync } from 'node:fs';
 import ts from 'typescript';
 
-export function isSctpDeclarationFile(path: string): boolean {
-  return /[\\/]packages[\\/]sctp[\\/]dist[\\/].+\.d\.ts$/.test(path);
-}
+/** SCTP publishes a part of `runtime` as its own. */
+const filesOfSctp = /[\\/]packages[\\/](sctp|runtime)[\\/]dist[\\/].+\.d\.ts$/;
 
 /**
  * Reads a declaration file as users get it. SCTP's files lose their members with the tag `internal`. The compiler's option
@@ -12,7 +11,7 @@ export function isSctpDeclarationFile(path: string): boolean {
  */
 export function publishedDeclarations(path: string): string {
   const text = readFileSync(path, 'utf8');
-  if (!isSctpDeclarationFile(path)) return text;
+  if (!filesOfSctp.test(path)) return text;
   const source = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
   return unpublishedMembers(source).reduceRight(
     (rest, { pos, end }) => rest.slice(0, pos) + rest.slice(end),
