@@ -166,7 +166,7 @@ test('it has the promised exports, and nothing of rserpool/internal', () => {
   });
   expect(lines[0]).toContain('PoolUser');
   const internal = `// @ts-expect-error it is not packed
-    await import('@rserpool/rpc/internal').catch(({ code }) => console.log(code));`;
+    await import('rserpool/internal').catch(({ code }) => console.log(code));`;
   writeFileSync(join(project, 'exports.mts'), [...lines, internal].join('\n'));
   expect(compile('exports.mts', ['--module', 'nodenext', '--skipLibCheck'])).toEqual({ code: 0, output: '' });
   expect(run(process.execPath, ['exports.mjs'])).toEqual({
