@@ -1,4 +1,4 @@
-// Mirrors the file of this name in `core`, because this package imports no code of the library. A test keeps the two in agreement.
+// Mirrors the file of this name in `pool-engine`, because this package imports no code of the library. A test keeps the two in agreement.
 
 /** From `://` to the last `@`. A password may contain slashes, but `host:8080/@scope` has a port and no password. */
 const userInfo = /:\/\/(?:[^\s"<>/?]{1,2048}|[^\s"<>/?:@[]{0,256}:(?!\d{1,5}[/?])[^\s"<>]{1,2048})@/g;
