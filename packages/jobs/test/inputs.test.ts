@@ -41,7 +41,9 @@ describe.each([{ csv: true }, { colsep: ',' }])('a table as people save it, with
     Object.entries({
       CRLF: clean.replaceAll('\n', '\r\n'),
       CR: clean.replaceAll('\n', '\r'),
-      'mixed line ends': 'site,seed\nKöln,7\rx,8\r\n',
+      'LF and CRLF': 'site,seed\nKöln,7\r\nx,8\r',
+      'CR CR LF': clean.replaceAll('\n', '\r\r\n'),
+      'the CRs that paste leaves in joined CRLF files': 'site\r,seed\r\nKöln\r,7\r\nx\r,8\r\n',
       'no-break spaces': clean.replaceAll(',', ',\u00a0'),
       'a byte order mark': `\uFEFF${clean}`,
       'UTF-16': Buffer.from(`\uFEFF${clean}`, 'utf16le'),
@@ -56,6 +58,7 @@ describe.each([{ csv: true }, { colsep: ',' }])('a table as people save it, with
   test.each([
     ['in is not valid UTF-8. Save it as UTF-8', Buffer.from(clean, 'latin1')],
     ['save the file as UTF-8', Buffer.from(clean.replace('ö', 'o'), 'utf16le')],
+    ['line 2: a value contains a CR', 'site,seed\nKöln,7\rx,8\r\n'],
     ['the separator seems to be ";"', clean.replaceAll(',', ';')],
     ['title', `Sweep of May\n${clean}`],
     ['{site} is no column: the header has "Sweep", ""', `Sweep,\n${clean}`],
@@ -95,6 +98,10 @@ test('a list keeps its blank lines and spaces, as in GNU parallel, but says so',
   const { commands, told } = await plan('\uFEFFa \r\n\r\n', 'm', {});
   expect(commands).toBe("m 'a '\nm ''\n");
   expect(told).toMatch(/line 1: spaces.*line 2: a blank line/);
+});
+
+test('a CR inside a line of a list makes no second job', async () => {
+  await expect(plan('a\r.txt\nb\r.txt\n', 'm', {})).rejects.toThrow('in, line 1: a value contains a CR');
 });
 
 test.each(['\0', '\n'])('values that end with %j keep their CRs', async (delimiter) => {

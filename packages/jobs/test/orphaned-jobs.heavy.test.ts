@@ -261,7 +261,7 @@ describe('a log as an editor or a crash leaves it', () => {
     const log = saved((text) => text.slice(0, -2), [1, exitCode, 'm 12']);
     expect(await resume(log, ['m', ':::', '12', '1'], { skipsFailed: true })).toEqual({
       commands: ['m 12', 'm 1'],
-      told: ['log, line 2: the line has no end, so it may be cut off, and makes no job done'],
+      told: ['log, line 2: the line has no end, so it may be cut off, and its job does not count as done'],
       error: undefined,
     });
   });

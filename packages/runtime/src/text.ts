@@ -72,12 +72,13 @@ export function transcodeToUtf8(bytes: Buffer, name: string): Buffer {
   return encoding === 'utf-8' ? bytes : Buffer.from(decodeText(bytes, name, { allowNul: true }));
 }
 
-/**
- * Splits at LF, CRLF and CR. CR CR LF is one line end too: Windows makes it of a CRLF that a program writes in text mode, as Python's `csv`
- * does. As with `String.split`, the last item is what follows the last line end, and may be empty.
- */
+/** LF, CRLF, or CR CR LF. Windows makes the last of a CRLF that a program writes in text mode, as Python's `csv` does. */
+export const lineFeedEnd = /\r{0,2}\n/;
+const anyLineEnd = new RegExp(`${lineFeedEnd.source}|\\r`);
+
+/** Splits at LF, CRLF and CR. As with `String.split`, the last item is what follows the last line end, and may be empty. */
 export function splitLines(text: string): string[] {
-  return text.split(/\r{0,2}\n|\r/);
+  return text.split(anyLineEnd);
 }
 
 type Decode = (bytes: Uint8Array, options: { readonly stream: boolean }) => string;

@@ -53,7 +53,11 @@ test.each<[string | Buffer, string, ...string[]]>([
   ['arrival_s,size_ms\n1,"1,200"\n', "line 2: '1,200' could have decimals or thousands"],
   ['arrival;size\n1s;1.500s\n', "line 2: '1.500s' could have decimals or thousands"],
   ['arrival_s\tsize_ms\n1\t120\n2\t1.200\n', "line 3: '1.200' could have decimals or thousands"],
-  [Buffer.from('arrival_s,took (µs)\n1,2\n', 'latin1'), 'it is not valid UTF-8. Save it as UTF-8', 'size=2'],
+  [
+    Buffer.from('arrival_s,took (µs)\n1,2\n', 'latin1'),
+    'the table is not valid UTF-8. Save it as UTF-8',
+    'size=2',
+  ],
   [Buffer.from(plain, 'utf16le').swap16(), 'UTF-16 without a byte order mark'],
   [Buffer.from(logLine(0, 1), 'utf16le'), 'UTF-16 without a byte order mark'],
   ['arrival_s,ticks (100 ns)\n1,2\n', "'2' has no unit", 'size=2'],

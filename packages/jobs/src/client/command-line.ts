@@ -21,8 +21,6 @@ export interface CommandLine extends RowOptions, FillOptions {
   readonly words: readonly string[];
   /** Files with values, which come before those of the words. */
   readonly argFiles?: readonly string[] | undefined;
-  /** Ends a value in files, instead of a line break. */
-  readonly delimiter?: string | undefined;
   readonly skipsFirstLine?: boolean | undefined;
   /** Takes all sources side by side. */
   readonly isLinked?: boolean | undefined;

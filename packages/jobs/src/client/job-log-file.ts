@@ -18,7 +18,7 @@ export function* readJobLog(path: string, tell: (text: string) => void): Generat
     const line = withoutEnd(data).toString();
     if (!isWhole(data)) {
       if (loggedJob(line) !== undefined)
-        tell(`${place}: the line has no end, so it may be cut off, and makes no job done`);
+        tell(`${place}: the line has no end, so it may be cut off, and its job does not count as done`);
       return;
     }
     if (!hasTold && isMangled(line)) {

@@ -12,6 +12,8 @@ export interface RowOptions {
   /** Removes spaces on the left, right, both or no side. Default: both for columns, none for whole lines. */
   readonly trim?: 'l' | 'r' | 'lr' | 'rl' | 'n' | undefined;
   readonly skipsEmpty?: boolean | undefined;
+  /** Ends a value in files, instead of a line break. */
+  readonly delimiter?: string | undefined;
 }
 
 /** What separates the columns of a table. */
@@ -56,7 +58,7 @@ export class RowReader {
 
   /** @returns undefined if the line gives no job @throws Error with the place and the cause */
   read(line: string): Row | undefined {
-    const { hasHeader = false, skipsEmpty = false } = this.#options;
+    const { hasHeader = false, skipsEmpty = false, delimiter } = this.#options;
     this.#line++;
     if (line.startsWith('PK\x03\x04')) this.#fail('this is a ZIP archive, such as .xlsx; save it as CSV');
     if (line.includes('\0'))
@@ -69,6 +71,8 @@ export class RowReader {
     const isTable = this.#separator !== undefined;
     const row = this.#cells(line);
     if (row === undefined) return undefined;
+    if (this.#file !== undefined && delimiter === undefined && row.some((cell) => cell.includes('\r')))
+      this.#fail("a value contains a CR; give all lines the same line end, or keep the CR with -d '\\n'");
     if (row.every((cell) => cell.trim() === '')) {
       if (skipsEmpty) return undefined;
       this.#warn(

@@ -97,7 +97,7 @@ export function readCsvTable(bytes: Buffer, columns: readonly string[]): Recordi
 /** @throws TextEncodingError, since the parser would replace bad bytes */
 function countLineEnds(bytes: Buffer): number {
   let count = 0;
-  for (const part of partsOf(bytes)) count += splitLines(decodeText(part, 'it')).length - 1;
+  for (const part of partsOf(bytes)) count += splitLines(decodeText(part, 'the table')).length - 1;
   return count;
 }
 
