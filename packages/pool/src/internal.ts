@@ -68,6 +68,7 @@ export type { ElementAttempts } from './pool-user/element-attempts.ts';
 export { poolUserChecks } from './pool-user/pool-user.ts';
 export { misspeltVariableTexts, warnAboutMisspeltVariables } from './options/misspelt-variables.ts';
 export { credentialStateKey, whyNoStateKey } from './security/credential-files.ts';
+export { pemDecoding } from './security/text-file.ts';
 export { deferred, never, spread, waitAtMost } from './waiting.ts';
 export type { Deferred } from './waiting.ts';
 export { textWithoutCode } from './rserpool-error.ts';

@@ -3,8 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { until } from '@rserpool/testkit/until';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { testCertificate, testKey } from '../../transport/test/support/test-certificate.ts';
 import { readAccessFile } from '../src/security/credential.ts';
 import { readTextFile } from '../src/security/text-file.ts';
+import { readTlsFiles } from '../src/security/tls-files.ts';
 import { WatchedFiles } from '../src/security/watched-files.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'rserpool-text-'));
@@ -51,4 +53,26 @@ test('a reload keeps the last good text, and logs each new cause once', async ()
     `[invalid-argument] key: ${path} is not valid UTF-8. Save it as UTF-8; the last good files stay in use`,
     'files reloaded',
   ]);
+});
+
+test('a PEM file may have Latin-1 around its blocks, also after a renewal', async () => {
+  const exported = (name: string): Buffer =>
+    Buffer.from(`friendlyName: ${name}\n${testCertificate}\n${testKey}`, 'latin1');
+  const path = fileWith(exported('Müller'));
+  const events: string[] = [];
+  const files = new WatchedFiles(
+    (read) => readTlsFiles({ certificate: path, key: path, ca: path }, String, read),
+    (_level, event) => void events.push(event),
+  );
+  onTestFinished(() => files.close());
+  expect(files.value.server?.cert).toContain(testCertificate.trim());
+
+  writeFileSync(path, exported('Müller GmbH'));
+  await until(() => expect(events).toEqual(['files reloaded']));
+  expect(files.value.server?.cert).toContain('ller GmbH');
+});
+
+test('an invalid byte inside a PEM block is rejected', () => {
+  const ca = fileWith(Buffer.from(testCertificate.replace(/\n.{10}/, '$&ü'), 'latin1'));
+  expect(() => readTlsFiles({ ca }, String)).toThrow('ca: expected PEM certificates');
 });

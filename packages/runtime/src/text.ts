@@ -1,4 +1,4 @@
-// Every file that users write becomes text here. Text is UTF-8, or UTF-16 with a byte order mark. Nothing is guessed or replaced.
+// Every file that users write becomes text here. Text is UTF-8, or UTF-16 with a byte order mark. No encoding is guessed.
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
@@ -11,6 +11,8 @@ export class TextEncodingError extends Error {
 export interface DecodeOptions {
   /** For lists whose items end with NUL. Other text has no NUL, and that rule rejects UTF-16 without a mark, which can be valid UTF-8. */
   readonly allowNul?: boolean;
+  /** For a format whose own parser checks the parts that count. Invalid bytes then become U+FFFD. */
+  readonly allowInvalidBytes?: boolean;
 }
 
 /** A decoder needs this many bytes to tell UTF-16 by its mark. */
@@ -84,12 +86,13 @@ export function splitLines(text: string): string[] {
 type Decode = (bytes: Uint8Array, options: { readonly stream: boolean }) => string;
 
 /** The Encoding Standard's "decode" algorithm, except that bad bytes are an error instead of U+FFFD. */
-function createDecoder(start: Uint8Array, name: string, { allowNul = false }: DecodeOptions): Decode {
-  const decoder = new TextDecoder(getBOMEncoding(start) ?? 'utf-8', { fatal: true });
-  return (bytes, options) => {
+function createDecoder(start: Uint8Array, name: string, options: DecodeOptions): Decode {
+  const { allowNul = false, allowInvalidBytes = false } = options;
+  const decoder = new TextDecoder(getBOMEncoding(start) ?? 'utf-8', { fatal: !allowInvalidBytes });
+  return (bytes, streaming) => {
     let text: string;
     try {
-      text = decoder.decode(bytes, options);
+      text = decoder.decode(bytes, streaming);
     } catch (cause) {
       if ((cause as NodeJS.ErrnoException).code === 'ERR_STRING_TOO_LONG') throw cause;
       throw new TextEncodingError(`${name} is not valid ${decoder.encoding.toUpperCase()}. Save it as UTF-8`);

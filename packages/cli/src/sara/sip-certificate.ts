@@ -1,6 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import { type Log, WatchedFiles } from '@rserpool/pool';
+import { pemDecoding } from '@rserpool/pool/internal';
 import { checkOption, readOptionFile, wrongOption } from '../settings/option-file.ts';
 
 const certificateOption = '--sip-tls-certificate';
@@ -25,8 +26,9 @@ export function watchedCertificate(
   if (certificatePath === undefined)
     throw wrongOption(keyOption, `expected together with ${certificateOption}`);
   const files = new WatchedFiles<Pem>((read, before) => {
-    const cert = readOptionFile(certificateOption, certificatePath, read);
-    const key = readOptionFile(keyOption, keyPath, read);
+    const readPem = (option: string, path: string): string => read(option, path, pemDecoding);
+    const cert = readOptionFile(certificateOption, certificatePath, readPem);
+    const key = readOptionFile(keyOption, keyPath, readPem);
     if (!cert.includes('BEGIN CERTIFICATE'))
       throw wrongOption(certificateOption, `expected a PEM certificate in ${certificatePath}`);
     if (!key.includes('PRIVATE KEY'))

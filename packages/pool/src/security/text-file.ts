@@ -1,10 +1,14 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { decodeText, splitLines, TextEncodingError } from '@rserpool/runtime/text';
+import type { DecodeOptions } from '@rserpool/runtime/text';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { describeText, looksSecret } from '../options/describe-value.ts';
 
 /** Reads the file that an option names. @throws RSerPoolError invalid-argument */
-export type ReadFile = (option: string, path: string) => string;
+export type ReadFile = (option: string, path: string, decoding?: DecodeOptions) => string;
+
+/** PEM allows any bytes outside its blocks (RFC 7468, section 2), and `openssl pkcs12` writes names there in Latin-1. */
+export const pemDecoding: DecodeOptions = { allowInvalidBytes: true };
 
 export function wrongFile(option: string, text: string, cause?: unknown): RSerPoolError {
   const reason = cause instanceof Error ? `: ${cause.message}` : '';
@@ -18,9 +22,9 @@ const minSecretLength = 16;
 const textsOfPipes = new Map<string, string>();
 
 /** Reads a text file that an option names. All its line ends become LF. @internal */
-export const readTextFile: ReadFile = (option, path) => {
+export const readTextFile: ReadFile = (option, path, decoding = {}) => {
   try {
-    const text = textsOfPipes.get(path) ?? textOfFile(readFileSync(path), path);
+    const text = textsOfPipes.get(path) ?? textOfFile(readFileSync(path), path, decoding);
     if (!statSync(path).isFile()) textsOfPipes.set(path, text);
     return text;
   } catch (cause) {
@@ -47,8 +51,8 @@ export function looksLikePath(text: string): boolean {
  * The text of a file, with LF at each line end. A secret of several lines is thus the same on every system.
  * @throws TextEncodingError
  */
-export function textOfFile(bytes: Uint8Array, path: string): string {
-  return splitLines(decodeText(bytes, path)).join('\n');
+export function textOfFile(bytes: Uint8Array, path: string, decoding?: DecodeOptions): string {
+  return splitLines(decodeText(bytes, path, decoding)).join('\n');
 }
 
 /** Describes the format in `--help` and in error messages. @internal */

@@ -2,7 +2,7 @@ import { createPrivateKey } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import { certificatesIn, preSharedKeyTls } from '@rserpool/transport';
 import type { TlsTransportOptions } from '@rserpool/transport';
-import { readKeyFile, readTextFile, wrongFile } from './text-file.ts';
+import { pemDecoding, readKeyFile, readTextFile, wrongFile } from './text-file.ts';
 import type { ReadFile } from './text-file.ts';
 import { describeText, looksSecret } from '../options/describe-value.ts';
 
@@ -46,7 +46,7 @@ export function readTlsFiles(files: TlsFiles, nameOf: NameOf, read = readTextFil
   const pem = {
     ...(ca !== undefined && { ca: readCertificates(nameOf('ca'), ca, read) }),
     ...(certificate !== undefined && { cert: readCertificates(nameOf('certificate'), certificate, read) }),
-    ...(key !== undefined && { key: read(nameOf('key'), key) }),
+    ...(key !== undefined && { key: read(nameOf('key'), key, pemDecoding) }),
   };
   try {
     // OpenSSL accepts an empty key, and one of another algorithm than the certificate's.
@@ -67,7 +67,7 @@ export function readTlsFiles(files: TlsFiles, nameOf: NameOf, read = readTextFil
 
 /** Node.js silently ignores whatever is damaged in a list of authorities. */
 function readCertificates(option: string, path: string, read: ReadFile): string {
-  const pem = read(option, path);
+  const pem = read(option, path, pemDecoding);
   try {
     if (certificatesIn(pem).length === 0) throw new Error('the file contains no certificate');
   } catch (cause) {

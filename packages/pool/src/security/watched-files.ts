@@ -1,5 +1,6 @@
 import { readFile, stat } from 'node:fs/promises';
 import { clearInterval, messageOf, setInterval, sleep } from '@rserpool/runtime';
+import type { DecodeOptions } from '@rserpool/runtime/text';
 import type { Log } from '../log.ts';
 import { readTextFile, textOfFile } from './text-file.ts';
 import type { ReadFile } from './text-file.ts';
@@ -30,6 +31,8 @@ export class WatchedFiles<Value> {
   readonly #load: (read: ReadFile, before?: Value) => Value;
   readonly #log: Log;
   readonly #timer: NodeJS.Timeout;
+  /** By path. */
+  readonly #decodings = new Map<string, DecodeOptions | undefined>();
   #texts: Texts = new Map();
   #phase: 'resting' | 'looking' | 'closed' = 'resting';
   /** Why the last reload has failed; undefined if it has not. */
@@ -60,8 +63,9 @@ export class WatchedFiles<Value> {
     if (toldOfHangUps.delete(this.#lookNow) && toldOfHangUps.size === 0) process.off('SIGHUP', onHangUp);
   }
 
-  readonly #read: ReadFile = (option, path) => {
-    const text = this.#texts.get(path) ?? readTextFile(option, path);
+  readonly #read: ReadFile = (option, path, decoding) => {
+    this.#decodings.set(path, decoding);
+    const text = this.#texts.get(path) ?? readTextFile(option, path, decoding);
     this.#texts.set(path, text);
     return text;
   };
@@ -77,10 +81,10 @@ export class WatchedFiles<Value> {
   };
 
   async #changedTexts(): Promise<Texts | undefined> {
-    const texts = await readAgain(this.#texts);
+    const texts = await readAgain(this.#texts, this.#decodings);
     if (areEqual(texts, this.#texts)) return this.isBroken ? texts : undefined; // a certificate may have become valid
     await sleep(settleMs, undefined, { ref: false });
-    return areEqual(texts, await readAgain(texts)) ? texts : undefined;
+    return areEqual(texts, await readAgain(texts, this.#decodings)) ? texts : undefined;
   }
 
   #reload(texts: Texts): void {
@@ -102,12 +106,16 @@ export class WatchedFiles<Value> {
   }
 }
 
-async function readAgain(before: Texts): Promise<Texts> {
+async function readAgain(
+  before: Texts,
+  decodings: ReadonlyMap<string, DecodeOptions | undefined>,
+): Promise<Texts> {
   const texts: Texts = new Map();
   for (const [path, text] of before) {
     try {
       // A pipe, as in `--tls-key <(decrypt key)`, can be read only once.
-      texts.set(path, (await stat(path)).isFile() ? textOfFile(await readFile(path), path) : text);
+      const isFile = (await stat(path)).isFile();
+      texts.set(path, isFile ? textOfFile(await readFile(path), path, decodings.get(path)) : text);
     } catch {
       texts.set(path, undefined); // loading reports why
     }
