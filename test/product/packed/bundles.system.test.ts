@@ -167,6 +167,18 @@ test.each(['esm', 'cjs'] as const)('an application that bundles the library as %
   expect(execFileSync(process.execPath, [outfile], { encoding: 'utf8' })).toBe('Hello function\n');
 });
 
+test('a CommonJS bundle that cannot find the worker thread names the remedy', () => {
+  const contents = `
+    import { serve } from 'rserpool/rpc';
+    const options = { registrars: ['127.0.0.1:1'], methods: ['hello'], asapIn: 'worker' };
+    serve('greeter', { hello: () => 'Hello' }, options).catch((error) => console.log(error.message));`;
+  const outfile = join(project, 'with-worker.cjs');
+  buildSync({ stdin: { contents, resolveDir: project }, outfile, bundle: true, platform: 'node' });
+  expect(execFileSync(process.execPath, [outfile], { encoding: 'utf8' })).toMatch(
+    /^\[worker-failed\] .*mark rserpool as external/m,
+  );
+});
+
 describe.each([
   ['ES modules', 'await import', '--input-type=module'],
   ['CommonJS', 'require', '--no-experimental-require-module'],

@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import type { PoolElementState } from '@rserpool/pool-engine';
-import { clearInterval, setInterval } from '@rserpool/runtime';
+import { clearInterval, messageOf, setInterval } from '@rserpool/runtime';
 import type { ElementDescription, Policy, Transport } from '@rserpool/wire';
 import { deferred } from '../waiting.ts';
 import type { Deferred } from '../waiting.ts';
@@ -128,10 +128,11 @@ function newWorker(start: WorkerStart): Worker {
   try {
     return new Worker(new URL('./element-agent-worker.js', import.meta.url), { workerData: start });
   } catch (cause) {
-    throw new RSerPoolError(
-      ErrorCode.workerFailed,
-      'the worker thread cannot be started: its options must be serializable; pass no functions in `tls`, or remove the option `asapIn`',
-      { cause },
-    );
+    const reason =
+      (cause as Error).name === 'DataCloneError'
+        ? 'its options must be serializable; pass no functions in `tls`'
+        : `${messageOf(cause)}. If you bundle the server, mark rserpool as external`;
+    const text = `the worker thread cannot be started: ${reason}, or remove the option \`asapIn\``;
+    throw new RSerPoolError(ErrorCode.workerFailed, text, { cause });
   }
 }
