@@ -87,7 +87,6 @@ test.each([hexKey, `${hexKey}:01`, `${hexKey}:01\n${hexKey}:02`, `1:${marker}`, 
 
 test.each([
   ['config', ['registrar']],
-  ['tls-ca', ['ping']],
   ['tls-psk-file', ['registrar']],
   ['cookie-keys', ['serve', 'echo']],
   ['token-file', gateway],
@@ -100,6 +99,17 @@ test.each([
   );
   const withoutMark = fileWith(Buffer.from(`1:${hexKey}`, 'utf16le'));
   await expectRejected([...command, `--${name}`, withoutMark], `${withoutMark} has NUL bytes`);
+});
+
+// A PEM file may have Latin-1 outside its blocks, so the missing block is the cause.
+test('a file of --tls-ca in another encoding is named, and not quoted', async () => {
+  const windows1252 = fileWith(Buffer.from(`scope: Köln-${password}`, 'latin1'));
+  await expectRejected(
+    ['ping', '--tls-ca', windows1252],
+    `'${windows1252}': the file contains no certificate`,
+  );
+  const withoutMark = fileWith(Buffer.from(`1:${hexKey}`, 'utf16le'));
+  await expectRejected(['ping', '--tls-ca', withoutMark], `${withoutMark} has NUL bytes`);
 });
 
 test.each([
