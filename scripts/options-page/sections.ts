@@ -34,7 +34,7 @@ This page lists the options of \`rserpool\`, \`rserpool/rpc\`, \`rserpool/rpc/ha
 programs need only \`methods\`, \`key\`, \`registrars\` and \`credential\`. In each section the most common options come first.
 
 A name that ends in \`Ms\` is a time in milliseconds. A default such as \`RSERPOOL_KEY\` is an environment variable. A wrong
-value or an unknown name is an error with the code \`invalid-argument\`. \`Registrar\`, \`PoolElement\` and \`PoolUser\` only warn of an unknown name, unless it looks like a misspelling. An option that is an object, such as
+value or an unknown name is an error with the code \`invalid-argument\`. An option that is an object, such as
 \`timing\`, has a section for its fields. The names say "element" for a server and "user" for a client, as the RFCs do.
 The [API reference](api.md) has all other types, and the options of the other entry points.`;
 

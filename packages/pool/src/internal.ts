@@ -20,7 +20,6 @@ export {
   anObject,
   callback,
   check,
-  checkExactOptions,
   checkOptions,
   flag,
   integer,

@@ -36,7 +36,7 @@ export async function startCommitPool(options: ElementOptions = {}) {
     startElement([registrar], {
       ...shared,
       commits: true,
-      resumable: true,
+      resumable: more.commits !== false,
       cookies: keysOf(1),
       serve: join,
       ...more,

@@ -247,12 +247,15 @@ test('a status listener that throws does not stop a drain', async () => {
   expect(warnings.get('listener threw')).toContain('broken listener');
 });
 
-test.each(['session', 'served'] as const)('%s.send warns of a signal', async (side) => {
-  const pool = await startPool({});
-  const options = { streamId: 0, signal: AbortSignal.abort() };
-  await pool[side].send('x', options);
-  expect(pool.warnings.get('option ignored')).toContain('signal');
-});
+test.each(['session', 'served'] as const)(
+  '%s.send rejects a signal, and any other unknown option',
+  async (side) => {
+    const pool = await startPool({});
+    const options = { streamId: 0, signal: AbortSignal.abort() };
+    expect(() => pool[side].send('x', options)).toThrow('give the signal to openSession');
+    expect(() => pool[side].send('x', { stream: 1 } as object)).toThrow("did you mean 'streamId'?");
+  },
+);
 
 test.each([
   [65_524, {}],

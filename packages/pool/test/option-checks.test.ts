@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { meantName } from '../../pool-engine/src/misspelling.ts';
 import { listenAddressFor } from '../src/pool-element/element-addresses.ts';
 import { poolElementChecks } from '../src/pool-element/pool-element-options.ts';
@@ -6,13 +6,29 @@ import { poolUserChecks } from '../src/pool-user/pool-user.ts';
 import { registrarChecks } from '../src/registrar/registrar.ts';
 import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
 
-test('an unknown option that resembles no other causes a warning', async () => {
-  using emitWarning = vi.spyOn(process, 'emitWarning').mockReturnValue();
-  const settings: object = { colour: 'red', announce: false };
-  await startRegistrar(settings);
-  expect(emitWarning.mock.calls.map(([text]) => text)).toEqual([
-    "rserpool: Registrar.start has no option 'colour', and ignores it",
-  ]);
+test('an unknown option is an error, also if it resembles no other', async () => {
+  const colour: object = { colour: 'red' };
+  const text = (owner: string): string =>
+    `[invalid-argument] ${owner}: there is no option 'colour'. Remove it`;
+  const registrar = await startRegistrar();
+  await expect(startRegistrar(colour)).rejects.toThrow(text('Registrar.start'));
+  await expect(startRegistrar({ timers: colour })).rejects.toThrow(text('timers'));
+  await expect(startElement([registrar], colour)).rejects.toThrow(text('PoolElement.register'));
+  expect(() => newUser([registrar], colour)).toThrow(text('PoolUser'));
+  await expect(newUser([registrar]).openSession('echo', colour)).rejects.toThrow(text('openSession'));
+  await expect(newUser([registrar]).resolve('echo', colour)).rejects.toThrow(text('resolve'));
+});
+
+test('options that could be inherited are an error', async () => {
+  const user = newUser([await startRegistrar()]);
+  for (const options of [AbortSignal.abort(), Object.create({ timeoutMs: 1 })])
+    await expect(user.openSession('echo', options)).rejects.toThrow('openSession: expected a plain object');
+});
+
+test("'capacity' without a policy module is an error", async () => {
+  await expect(startElement([await startRegistrar()], { serve: echo('a'), capacity: 2 })).rejects.toThrow(
+    "capacity: expected nothing, since only a 'policyModule' reads it",
+  );
 });
 
 test.each([

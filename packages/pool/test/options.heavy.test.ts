@@ -5,7 +5,7 @@ import type { Policy, PoolElementOptions } from '../src/index.ts';
 import { poolElementChecks } from '../src/pool-element/pool-element-options.ts';
 import { poolUserChecks } from '../src/pool-user/pool-user.ts';
 import { registrarChecks } from '../src/registrar/registrar.ts';
-import { commitSessionChecks } from '../src/pool-user/session-options.ts';
+import { sessionChecks } from '../src/pool-user/session-options.ts';
 import { echo, newUser, startElement, startRegistrar } from './world.ts';
 
 const serve = (): void => undefined;
@@ -14,11 +14,7 @@ test.each<[string, object, (options: object) => unknown]>([
   ['Registrar.start', registrarChecks, (options) => Registrar.start(options)],
   ['register', poolElementChecks, (options) => PoolElement.register({ pool: 'P', serve, ...options })],
   ['PoolUser', poolUserChecks, (options) => new PoolUser(options)],
-  [
-    'openSession',
-    commitSessionChecks,
-    (options) => new PoolUser().openSession('P', { commits: true, ...options }),
-  ],
+  ['openSession', sessionChecks, (options) => new PoolUser().openSession('P', { commits: true, ...options })],
 ])('%s checks every option', async (_name, checks, use) => {
   for (const name of Object.keys(checks)) {
     const attempt = async (): Promise<void> => {

@@ -1,6 +1,5 @@
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { warned } from '../src/options/warnings.ts';
 import type { ServedSession, SessionClosed } from '../src/index.ts';
 import { NodeHost } from '../src/network/node-host.ts';
 import { deferred, never } from '../src/waiting.ts';
@@ -103,16 +102,6 @@ test("a 'resumable' that is no boolean is an error", async () => {
   );
 });
 
-test("a program without tokens may pass its own 'position', but cannot save", async () => {
-  const { open, warnings } = await startCommitPool();
-  const session = await open();
-  const record = { position: { x: 1 } } as object;
-  await session.send('a', record);
-  expect((await session.request('b', record)).text()).toBe('ab');
-  expect(warnings.get('option ignored')).toContain('cannot be saved');
-  expect(() => session.save()).toThrow('[invalid-argument] position: expected');
-});
-
 test("a misspelling of 'from', 'position' or 'resumable' is an error", async () => {
   const [serverOptions, sessionOptions, requestOptions]: object[] = [
     { resumeable: true },
@@ -124,15 +113,12 @@ test("a misspelling of 'from', 'position' or 'resumable' is an error", async () 
   await expect(open(sessionOptions)).rejects.toThrow("did you mean 'from'?");
   await expect((await open()).request('a', requestOptions)).rejects.toThrow("did you mean 'position'?");
   const session = await open();
-  await session.send('a', { offset: 1 } as object); // its warning must not hide the error
   expect(() => session.send('a', requestOptions)).toThrow("did you mean 'position'?");
 });
 
-test.each(['saved', 'resumed'])('an invalid position sends nothing in a %s session', async (kind) => {
+test('an invalid position sends nothing', async () => {
   const { open } = await startCommitPool();
-  const first = await open();
-  const from = first.save();
-  const session = kind === 'saved' ? first : await open({ from });
+  const session = await open();
   for (const position of [NaN, Infinity, null, {}, 1n, 'x'.repeat(4_097)] as number[]) {
     expect(() => session.send('x', { position })).toThrow('[invalid-argument] position: expected');
     await expect(session.request('x', { position })).rejects.toThrow('[invalid-argument] position: expected');
@@ -140,22 +126,18 @@ test.each(['saved', 'resumed'])('an invalid position sends nothing in a %s sessi
   expect([await ask(session, 'a'), session.position]).toEqual(['a', undefined]);
 });
 
-test("without commits, 'resumable', 'from' and 'position' are ignored with a warning", async () => {
-  warned.clear();
+test("without commits, 'resumable', 'from' and 'position' are errors", async () => {
   let served: ServedSession | undefined;
-  const { open } = await startCommitPool({
+  const { open, addServer } = await startCommitPool({
     commits: false,
     serve: (session) => echo('x')((served = session)),
   });
-  const [sessionOptions, sendOptions]: object[] = [{ from: { city: 'Oslo' } }, { position: { x: 1 } }];
-  const session = await open({ commits: false, ...sessionOptions });
-  expect((await session.request('a', sendOptions)).text()).toBe('x:a');
-  await session.send('b', sendOptions);
-  expect([...warned].map((text) => /no option '(\w+)'/.exec(text)?.[1])).toEqual([
-    'resumable',
-    'from',
-    'position',
-  ]);
+  await expect(addServer({ commits: false, resumable: true })).rejects.toThrow('resumable: expected nothing');
+  await expect(open({ commits: false, from: 'token' })).rejects.toThrow('from: expected nothing');
+  const session = await open({ commits: false });
+  await expect(session.request('a', { position: 1 })).rejects.toThrow('position: expected nothing');
+  expect(() => session.send('b', { position: 1 })).toThrow('position: expected nothing');
+  expect((await session.request('c')).text()).toBe('x:c');
   expect(session.position).toBeUndefined();
   expect(() => session.save()).toThrow(/invalid-argument.*'commits: true'/);
   expect(() => served?.batches()).toThrow(/invalid-argument.*'commits: true'/);
@@ -359,19 +341,19 @@ test('an idle session gets the old key back when a running server rolls back', a
   expect(await ask(await open({ from: session.save() }), 'b')).toBe('ab');
 });
 
-test('a token without commits is an error, and no new session', async () => {
-  const { open } = await startCommitPool();
-  const from = (await open()).save();
-  await expect(open({ commits: false, from })).rejects.toThrow("a token needs the option 'commits: true'");
+test.each([
+  [7, 'expected a plain object'],
+  [{ offset: 7 }, "there is no option 'offset'"],
+  [{ position: 7, more: 1 }, "there is no option 'more'"],
+])('a send with %o is an error, and sends nothing', async (options, problem) => {
+  const session = await (await startCommitPool()).open();
+  expect(() => session.send('a', options as object)).toThrow(problem);
+  expect(await ask(session, 'b')).toBe('b');
 });
 
-test.each([
-  [7, 'its second argument must be an object'],
-  [{ offset: 7 }, "it has no option 'offset'"],
-  [{ data: new Uint8Array(1), streamId: 0, payloadProtocolId: 0 }, undefined],
-  [{ position: 7, more: 1 }, undefined],
-])('a send with %o warns only if it may have lost its position', async (options, problem) => {
-  const { open, warnings } = await startCommitPool();
-  await (await open()).send('a', options as object);
-  expect(/since (.*);/.exec(warnings.get('option ignored') ?? '')?.[1]).toBe(problem);
+test('a received message can stand in for the options', async () => {
+  const session = await (await startCommitPool()).open();
+  const reply = await session.request('a');
+  await session.send(reply.data, reply);
+  expect((await session.request(reply.data, reply)).text()).toBe('aaa');
 });

@@ -3,7 +3,7 @@ import type { Association, Message } from '@rserpool/pool-engine';
 import { Inbox } from '@rserpool/runtime';
 import { copyMessageData } from '@rserpool/transport';
 import { textFromBytes } from '@rserpool/wire';
-import { wrongArgument } from '../options/check-options.ts';
+import { plainObject, rejectUnknownOption, wrongArgument } from '../options/check-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 
 /** A message that was received. Messages keep their boundaries. */
@@ -71,16 +71,25 @@ export function applicationMessage({ data, payloadProtocolId, streamId }: Messag
   };
 }
 
-/** Returns a check for the options of one session's `send`. It warns once of a `signal`, which `send` does not take. */
-export function ignoredSignalCheck(
-  warn: (event: string, text: string) => void,
-): (options: SendOptions) => void {
-  let hasWarned = false;
-  return (options: SendOptions & { readonly signal?: unknown }) => {
-    if (options.signal === undefined || hasWarned) return;
-    hasWarned = true;
-    warn('option ignored', "'send' has no option 'signal'; to stop sending, abort the session");
-  };
+/** A received message may stand in for the options, to pass it on with its stream and protocol identifier. */
+export const sendOptionNames = ['payloadProtocolId', 'streamId', 'data', 'text'];
+
+/**
+ * Checks only the names, since the engine checks the values.
+ * @throws RSerPoolError invalid-argument
+ */
+export function checkSendOptions(options: unknown, known = sendOptionNames): void {
+  plainObject(options, 'the options of send');
+  for (const [name, value] of Object.entries(options as object)) {
+    if (value === undefined || known.includes(name)) continue;
+    if (name === 'signal')
+      throw wrongArgument(
+        name,
+        "nothing, since 'send' cannot be aborted (give the signal to openSession)",
+        value,
+      );
+    rejectUnknownOption('send', name, known);
+  }
 }
 
 /**

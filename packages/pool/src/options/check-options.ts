@@ -3,19 +3,14 @@ import { parseAddress } from '../network/address.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { describeType, describeValue, looksSecret } from './describe-value.ts';
 import { rejectRemovedOption } from './removed-options.ts';
-import { ignoreSpare } from './warnings.ts';
 
 /**
  * Checks one value that the application passed in.
  * @param what names the value in the error message
- * @param spare for a value that is itself a set of options
  * @returns the value, without entries that are undefined
  * @throws RSerPoolError invalid-argument
  */
-export type Check = (value: unknown, what: string, spare?: SpareOptions) => unknown;
-
-/** What happens to a name that is neither an option nor a misspelling of one. */
-export type SpareOptions = 'warn' | 'reject';
+export type Check = (value: unknown, what: string) => unknown;
 
 /** One check for each option, so that the compiler finds a forgotten one. */
 export type Checks<Options extends object> = { readonly [Name in keyof Required<Options>]: Check };
@@ -43,7 +38,8 @@ export function wrongConstructor(got: string, expected: string): RSerPoolError {
 }
 
 /**
- * Checks a set of options. An undefined option counts as absent.
+ * Checks a set of options. An undefined option counts as absent. Nothing else is ignored: it rejects every unknown name, and any object
+ * whose options could be inherited.
  * @param owner whose options they are, for error messages
  * @param prefix goes before option names in error messages, for options inside another option
  * @returns a copy without undefined values
@@ -55,31 +51,19 @@ export function checkOptions<Options extends object>(
   checks: Checks<Options>,
   required: readonly (keyof Options & string)[] = [],
   prefix = '',
-  spare: SpareOptions = 'warn',
 ): Given<Options> {
   if (!isRecord(options)) throw wrongArgument(owner, 'an object', options);
-  if (spare === 'reject') plainObject(options, owner);
+  plainObject(options, owner);
   const given: Record<string, unknown> = {};
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined) continue;
     const check = Object.hasOwn(checks, name) ? checks[name as keyof Options] : undefined;
-    if (check === undefined) unknownOption(owner, name, Object.keys(checks), spare);
-    const checked = check?.(value, prefix + name, spare);
+    if (check === undefined) rejectUnknownOption(owner, name, Object.keys(checks));
+    const checked = check(value, prefix + name);
     if (checked !== undefined) given[name] = checked;
   }
   for (const name of required) if (!Object.hasOwn(given, name)) checks[name](undefined, prefix + name);
   return given as Given<Options>; // the check of each option has validated its value
-}
-
-/** As {@link checkOptions}, but nothing is ignored: it rejects every unknown name, and any object whose options could be inherited. */
-export function checkExactOptions<Options extends object>(
-  owner: string,
-  options: Options,
-  checks: Checks<Options>,
-  required: readonly (keyof Options & string)[] = [],
-  prefix = '',
-): Given<Options> {
-  return checkOptions(owner, options, checks, required, prefix, 'reject');
 }
 
 /** Picks the named options that are present, to pass them on to an engine. */
@@ -97,7 +81,7 @@ export function optionSet<Options extends object>(
   checks: Checks<Options>,
   required: readonly (keyof Options & string)[] = [],
 ): Check {
-  return (value, what, spare) => checkOptions(what, value as Options, checks, required, `${what}.`, spare);
+  return (value, what) => checkOptions(what, value as Options, checks, required, `${what}.`);
 }
 
 /** Accepts the keys of `defaults`, each with a number of at least 0. */
@@ -168,24 +152,16 @@ export const addressOrList: Check = (value, what) =>
   Array.isArray(value) ? addressList(value, what) : address(value, what);
 export const addressList = listOf("addresses like ['10.0.0.1:3863']", address);
 
-/** A misspelt option is an error, since its default would hold in its place. */
-function unknownOption(owner: string, name: string, known: readonly string[], spare: SpareOptions): void {
+/** An unknown option may be a misspelt one, whose default would then hold in its place. @throws RSerPoolError invalid-argument */
+export function rejectUnknownOption(owner: string, name: string, known: readonly string[]): never {
   rejectRemovedOption(name);
-  rejectMisspelling(owner, name, known);
-  const shown = looksSecret(name) ? '…' : name;
-  if (spare === 'warn') return ignoreSpare(owner, shown);
-  const text = `${owner}: there is no option '${shown}'. Remove it; the options are in docs/reference/options.md.`;
-  throw new RSerPoolError(ErrorCode.invalidArgument, text);
-}
-
-/** @throws RSerPoolError invalid-argument if this unknown name is close to a known one */
-export function rejectMisspelling(owner: string, name: string, known: readonly string[]): void {
   const meant = meantName(name, known);
-  if (meant === undefined) return;
-  throw new RSerPoolError(
-    ErrorCode.invalidArgument,
-    `${owner}: there is no '${name}'; did you mean '${meant}'?`,
-  );
+  const shown = looksSecret(name) ? '…' : name.slice(0, 100);
+  const text =
+    meant === undefined
+      ? `${owner}: there is no option '${shown}'. Remove it; the options are in docs/reference/options.md.`
+      : `${owner}: there is no '${name}'; did you mean '${meant}'?`;
+  throw new RSerPoolError(ErrorCode.invalidArgument, text);
 }
 
 export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {

@@ -99,8 +99,8 @@ const announceOptions = optionSet<AnnounceOptions>({
 });
 
 /** `true` stands for the defaults, and `false` for no announces. */
-export const announce: Check = (value, what, spare) =>
-  value === false ? undefined : announceOptions(value === true ? {} : value, what, spare);
+export const announce: Check = (value, what) =>
+  value === false ? undefined : announceOptions(value === true ? {} : value, what);
 
 /** Checks for the options that pool elements and pool users share. */
 export const clientChecks: Checks<ClientOptions> = {

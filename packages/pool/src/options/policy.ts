@@ -38,7 +38,7 @@ const fieldsByName = new Map<unknown, readonly string[]>([
 const policyName = oneOf([...fieldsByName.keys()].map(String));
 
 /** Accepts a policy that has the values that it needs. */
-export const policy: Check = (value, what, spare) => {
+export const policy: Check = (value, what) => {
   const exported = policyExportsOf(value).policy;
   const hasKnownName = isRecord(value) && fieldsByName.has(value['name']);
   if (!hasKnownName && (isPolicyDefinition(exported) || typeof exported === 'function'))
@@ -57,7 +57,6 @@ export const policy: Check = (value, what, spare) => {
     checks,
     Object.keys(checks),
     `${what}.`,
-    spare,
   );
 };
 

@@ -9,8 +9,3 @@ export function warnOnce(text: string): void {
   warned.add(text);
   emitWarning(`rserpool: ${text}`, 'Warning');
 }
-
-/** Programs share one object of settings between servers and clients. */
-export function ignoreSpare(owner: string, name: string): void {
-  warnOnce(`${owner} has no option '${name}', and ignores it`);
-}

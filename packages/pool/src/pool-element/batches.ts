@@ -1,7 +1,7 @@
 import { messageOverheadBytes } from '@rserpool/pool-engine';
 import type { Host, Timer } from '@rserpool/pool-engine';
 import type { ApplicationMessage } from '../messages/application-message.ts';
-import { checkExactOptions, integer } from '../options/check-options.ts';
+import { checkOptions, integer } from '../options/check-options.ts';
 import type { Checks } from '../options/check-options.ts';
 import type { BatchOptions } from './served-session-types.ts';
 
@@ -52,7 +52,7 @@ export class Batches {
 
   /** @throws RSerPoolError invalid-argument */
   iterable(options: BatchOptions): AsyncIterable<ApplicationMessage[]> {
-    const { maxMessages = 100, maxWaitMs = 100 } = checkExactOptions('batches', options, batchChecks);
+    const { maxMessages = 100, maxWaitMs = 100 } = checkOptions('batches', options, batchChecks);
     return { [Symbol.asyncIterator]: () => this.#loop({ maxMessages, maxWaitMs }) };
   }
 

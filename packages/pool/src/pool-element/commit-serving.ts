@@ -7,7 +7,7 @@ import { formatThrown } from '../format-thrown.ts';
 import { applicationMessage, incomingMessages, outgoingMessage } from '../messages/application-message.ts';
 import type { ApplicationMessage } from '../messages/application-message.ts';
 import { cappedState, isBytes, stateTooLarge } from '../messages/state-parts.ts';
-import { check, checkExactOptions } from '../options/check-options.ts';
+import { check, checkOptions } from '../options/check-options.ts';
 import type { Checks } from '../options/check-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { deferred } from '../waiting.ts';
@@ -180,7 +180,7 @@ export class CommitServing implements ServingMode {
     const messages = (Array.isArray(given) ? given : [given]) as readonly ApplicationMessage[];
     if (isBytes(options))
       throw invalidArgument('commit: expected { state, reply } as the second argument, got bytes');
-    const { state, reply } = checkExactOptions('commit', options, commitChecks);
+    const { state, reply } = checkOptions('commit', options, commitChecks);
     this.#order.check(messages);
     if (messages.length === 0) {
       if (reply === undefined) return Promise.resolve();

@@ -29,8 +29,6 @@ import { nodeCookieCrypto } from './node-cookie-crypto.ts';
 import { policy } from '../options/policy.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import type { ServedSession } from './served-session.ts';
-import { withoutCommits } from '../options/commit-options.ts';
-import { ignoreSpare } from '../options/warnings.ts';
 import { policyModuleCheck } from '../policies/policy-module.ts';
 import type { PolicyModule } from '../policies/policy-module.ts';
 
@@ -252,12 +250,6 @@ export const registerChecks: Checks<PoolElementOptions> = {
   resumable: flag,
 };
 
-export const plainRegisterChecks = withoutCommits<PoolElementOptions>(
-  'PoolElement.register',
-  registerChecks,
-  'resumable',
-);
-
 /** Options that are for sessions, which an existing server does not have. */
 const sessionOptions = [
   'serve',
@@ -272,6 +264,8 @@ const sessionOptions = [
 
 /** @throws RSerPoolError invalid-argument unless it is clear who serves users */
 export function checkServing(options: PoolElementOptions): void {
+  if (options.resumable === true && options.commits !== true)
+    throw wrongArgument('resumable', "nothing, unless you also set 'commits: true'", options.resumable);
   if (options.service === undefined) {
     callback(options.serve, 'serve');
     return;
@@ -300,7 +294,11 @@ export function checkPolicyOptions(options: PoolElementOptions): void {
       options.policy,
     );
   if (options.policyModule === undefined && options.capacity !== undefined)
-    ignoreSpare("A server without 'policyModule'", 'capacity');
+    throw wrongArgument(
+      'capacity',
+      "nothing, since only a 'policyModule' reads it (remove it)",
+      options.capacity,
+    );
 }
 
 const cookieKeys = optionSet<CookieKeys>(

@@ -25,7 +25,6 @@ import { listenForClients } from './element-listener.ts';
 import type { ListenGuard } from './element-listener.ts';
 import { elementSeal } from './element-seal.ts';
 import { followCredentialKeys, pollCookieKeys } from './key-rotation.ts';
-import { asksForCommits } from '../options/commit-options.ts';
 import { defaultDrainTimeoutMs, ElementService } from './element-service.ts';
 import { elementVariables, withClientEnvironment } from '../options/environment.ts';
 import { ExistingServer } from './existing-server.ts';
@@ -41,7 +40,6 @@ import {
   checkPolicyOptions,
   checkServing,
   defaultMaxSessions,
-  plainRegisterChecks,
   registerChecks,
 } from './pool-element-options.ts';
 import type { PoolElementOptions } from './pool-element-options.ts';
@@ -188,8 +186,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     check?: ServerCheck,
     layer = plainSessions,
   ): Promise<PoolElement> {
-    const checks = asksForCommits(given) ? registerChecks : plainRegisterChecks;
-    const checked = checkOptions('PoolElement.register', given, checks, ['pool']);
+    const checked = checkOptions('PoolElement.register', given, registerChecks, ['pool']);
     const options = withClientEnvironment(checked, elementVariables);
     const { service, listen, asapListen, asapIn = 'main' } = options;
     checkServing(options);

@@ -11,7 +11,7 @@ import { AsyncContext, EventDispatcher } from '@rserpool/runtime';
 import { WireEncodeError } from '@rserpool/wire';
 import type { PoolElementParameter } from '@rserpool/wire';
 import { addressText } from '../network/address.ts';
-import { ignoredSignalCheck, outgoingMessage } from '../messages/application-message.ts';
+import { checkSendOptions, outgoingMessage } from '../messages/application-message.ts';
 import type { ApplicationMessage, SendOptions } from '../messages/application-message.ts';
 import type { OrUndefined } from '../options/check-options.ts';
 import { toWirePolicy, withPolicy } from '../options/policy.ts';
@@ -68,7 +68,7 @@ export class ServedSession
   readonly #down = deferred<ServedSessionClosed>();
   readonly #ended = deferred();
   readonly #disconnected = deferred();
-  readonly #checkSendOptions = ignoredSignalCheck((event, text) => this.#log.write('warn', event, text));
+
   /** The library's own callbacks. They are not listeners, since the application can remove those. @internal */
   readonly hooks: { onDrain?(): void; onEnd?(): void; onError?(thrown: unknown): void } = {};
   /** False for services that ignore their input. @internal */
@@ -210,13 +210,12 @@ export class ServedSession
   /**
    * Sends a copy of a message; a string is sent as UTF-8. Await it for backpressure: it resolves when the send buffer can take more, not
    * when the message has arrived. The event 'end' lists undelivered messages.
-   * @throws `RSerPoolError` with the code `invalid-argument`, synchronously for empty data or a wrong type; `closed` if the session has
+   * @throws `RSerPoolError` with the code `invalid-argument`, synchronously for empty data, a wrong type or an unknown option; `closed` if the session has
    * ended.
    */
   send(data: Uint8Array | string, options: SendOptions = {}): Promise<void> {
-    const message = outgoingMessage(data, options);
-    this.#checkSendOptions(options);
-    return this.#mode.send(message);
+    checkSendOptions(options);
+    return this.#mode.send(outgoingMessage(data, options));
   }
 
   /**

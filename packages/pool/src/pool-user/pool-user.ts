@@ -42,10 +42,9 @@ import { watchPool } from './pool-watch.ts';
 import { resolutionError } from './resolution-error.ts';
 import { RegistrarAttempts } from '../network/registrar-attempts.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
-import { asksForCommits } from '../options/commit-options.ts';
 import { Session } from './session.ts';
-import { decodeToken, looksLikeToken } from './session-token.ts';
-import { checkCommitOptions, commitSessionChecks, sessionChecks } from './session-options.ts';
+import { decodeToken } from './session-token.ts';
+import { checkCommitOptions, sessionChecks } from './session-options.ts';
 import type { SessionOptions } from './session-options.ts';
 import { chooseTransport } from '../network/transport-choice.ts';
 import { policiesCheck } from '../policies/policy-module.ts';
@@ -288,10 +287,8 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
       from,
       waitForPool = options.deadlineMs !== undefined || options.signal !== undefined,
       ...behaviour
-    } = checkOptions('openSession', options, asksForCommits(options) ? commitSessionChecks : sessionChecks);
-    checkCommitOptions(behaviour);
-    if (behaviour.commits !== true && looksLikeToken(options.from))
-      throw new RSerPoolError(ErrorCode.invalidArgument, "from: a token needs the option 'commits: true'");
+    } = checkOptions('openSession', options, sessionChecks);
+    checkCommitOptions(options);
     const saved = from === undefined ? undefined : decodeToken(from, poolHandle(pool));
     const { network } = await this.#start();
     const what = `pool '${pool}'`;

@@ -1,6 +1,6 @@
 import type { SessionEngineOptions, SessionPosition } from '@rserpool/pool-engine';
-import { withoutCommits } from '../options/commit-options.ts';
-import type { SendOptions } from '../messages/application-message.ts';
+import { sendOptionNames } from '../messages/application-message.ts';
+import type { ApplicationMessage, SendOptions } from '../messages/application-message.ts';
 import type { DeriveState } from '../messages/state-parts.ts';
 import {
   abortSignal,
@@ -72,7 +72,7 @@ export interface SessionOptions extends OrUndefined<
   readonly signal?: AbortSignal | undefined;
 }
 
-export const commitSessionChecks: Checks<SessionOptions> = {
+export const sessionChecks: Checks<SessionOptions> = {
   connectTimeoutMs: milliseconds,
   deadlineMs: milliseconds,
   silenceTimeoutMs: milliseconds,
@@ -95,11 +95,17 @@ export const commitSessionChecks: Checks<SessionOptions> = {
   signal: abortSignal,
 };
 
-export const sessionChecks = withoutCommits<SessionOptions>('openSession', commitSessionChecks, 'from');
-
 /** @throws RSerPoolError invalid-argument for options that contradict the session's mode */
-export function checkCommitOptions({ commits, commitTimeoutMs, deriveState, resend }: SessionOptions): void {
+export function checkCommitOptions({
+  commits,
+  commitTimeoutMs,
+  deriveState,
+  from,
+  resend,
+}: SessionOptions): void {
   if (commits !== true) {
+    if (from !== undefined)
+      throw wrongArgument('from', 'nothing, since only a session with commits has tokens', from);
     if (commitTimeoutMs === undefined) return;
     throw wrongArgument('commitTimeoutMs', "nothing, unless you also set 'commits: true'", commitTimeoutMs);
   }
@@ -127,6 +133,8 @@ export interface SessionSendOptions extends SendOptions {
   readonly position?: SessionPosition | undefined;
 }
 
+export const sessionSendOptionNames = [...sendOptionNames, 'position'];
+
 export const positionText = `a finite number, or a string of up to ${maxPositionLength} characters`;
 
 /** Options of {@link Session.request}. */
@@ -141,12 +149,13 @@ export interface RequestOptions extends OrUndefined<SessionSendOptions> {
   readonly signal?: AbortSignal | undefined;
 }
 
-export const requestChecks: Checks<RequestOptions> = {
+/** As with `send`, a received message may stand in for the options. */
+export const requestChecks: Checks<RequestOptions & Partial<Pick<ApplicationMessage, 'data' | 'text'>>> = {
   timeoutMs: milliseconds,
   signal: abortSignal,
   position: (value) => value, // checked when the message is copied
   payloadProtocolId: uint32,
   streamId: integer(0, 0xffff),
+  data: () => undefined,
+  text: () => undefined,
 };
-
-export const plainRequestChecks = withoutCommits<RequestOptions>('request', requestChecks, 'position');

@@ -22,11 +22,6 @@ export function isPosition(value: unknown): value is SessionPosition {
   return typeof value === 'string' ? value.length <= maxPositionLength : Number.isFinite(value);
 }
 
-/** Whether a value is meant as a token, even if it is damaged further on. */
-export function looksLikeToken(value: unknown): boolean {
-  return typeof value === 'string' && /^c1\.[\w-]{11}\./.test(value.slice(0, 100).trimStart());
-}
-
 export function encodeToken({ cookie, position }: SavedSession, pool: PoolHandle): string {
   const content = [
     version,

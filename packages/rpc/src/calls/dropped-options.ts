@@ -1,7 +1,7 @@
 // The browser client uses this file too, so it imports nothing.
 const alwaysOn = "Remove it, since 'rserpool/rpc' always behaves as if it were true.";
 
-/** Options that do not exist in 1.0, each with its upgrade step. In Node, `checkExactOptions` also rejects `compatibility`. */
+/** Options that do not exist in 1.0, each with its upgrade step. In Node, `checkOptions` also rejects `compatibility`. */
 export const droppedOptions = {
   strict: alwaysOn,
   unwind: alwaysOn,

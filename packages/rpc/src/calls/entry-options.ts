@@ -1,6 +1,6 @@
 // How `serve`, `connect`, `handler` and `testPool` check their options. No option is ignored.
 import { ErrorCode, RSerPoolError } from '@rserpool/pool';
-import { checkExactOptions, plainObject } from '@rserpool/pool/internal';
+import { checkOptions, plainObject } from '@rserpool/pool/internal';
 import type { Checks, Given } from '@rserpool/pool/internal';
 import { droppedOptions } from './dropped-options.ts';
 
@@ -21,12 +21,12 @@ export function checkEntryOptions<Options extends object>(
   required: readonly (keyof Options & string)[] = [],
 ): Given<Options> {
   // Without any options, the better message names the required one.
-  if ((options as unknown) === undefined) checkExactOptions(owner, {} as Options, checks, required);
+  if ((options as unknown) === undefined) checkOptions(owner, {} as Options, checks, required);
   plainObject(options, `the options of ${owner}`);
   for (const [name, advice] of Object.entries(droppedOptions))
     if (Reflect.get(options, name) !== undefined)
       throw invalid(`${owner}: there is no option '${name}'. ${advice}`);
-  return checkExactOptions(owner, options, checks, required);
+  return checkOptions(owner, options, checks, required);
 }
 
 export function invalid(text: string): RSerPoolError {

@@ -1,7 +1,7 @@
 import {
   abortSignal,
   check,
-  checkExactOptions,
+  checkOptions,
   milliseconds,
   plainObject,
   text,
@@ -63,7 +63,7 @@ const callChecks: Checks<CallOptions> = {
 export function checkCallOptions(method: string, options: CallOptions | null | undefined): CallOptions {
   if (options === undefined || options === null) return {};
   if (options instanceof AbortSignal) throw invalid(`${method}: pass the AbortSignal as '{ signal }'`);
-  if (typeof options === 'object') return checkExactOptions(method, options, callChecks);
+  if (typeof options === 'object') return checkOptions(method, options, callChecks);
   throw wrongArgument(
     method,
     'an object of options after the input (put all inputs into one object)',

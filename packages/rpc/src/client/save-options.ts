@@ -1,7 +1,7 @@
 import { decodeText } from '@rserpool/rpc-engine';
 import type { EncodedValue } from '@rserpool/rpc-engine';
 import { ErrorCode } from '@rserpool/pool';
-import { checkExactOptions, flag } from '@rserpool/pool/internal';
+import { checkOptions, flag } from '@rserpool/pool/internal';
 import type { Checks } from '@rserpool/pool/internal';
 import { messageOf } from '@rserpool/runtime';
 
@@ -26,11 +26,7 @@ const saveChecks: Checks<SaveOptions> = { fresh: flag, abandon: flag };
 export function rejectionOfSave(input: EncodedValue): string | undefined {
   if (input === undefined) return undefined;
   try {
-    checkExactOptions(
-      'save',
-      (typeof input === 'string' ? decodeText(input) : input) as SaveOptions,
-      saveChecks,
-    );
+    checkOptions('save', (typeof input === 'string' ? decodeText(input) : input) as SaveOptions, saveChecks);
     return undefined;
   } catch (thrown) {
     return messageOf(thrown).replace(`[${ErrorCode.invalidArgument}] `, '');

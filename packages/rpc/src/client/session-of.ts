@@ -1,5 +1,5 @@
 import { callFailures } from '@rserpool/rpc-engine';
-import { check, checkExactOptions, milliseconds } from '@rserpool/pool/internal';
+import { check, checkOptions, milliseconds } from '@rserpool/pool/internal';
 import type { Checks } from '@rserpool/pool/internal';
 import { CallError } from '../calls/call-error.ts';
 import { invalid } from '../calls/entry-options.ts';
@@ -34,7 +34,7 @@ const resumeChecks: Checks<ResumeOptions> = {
 export function sessionOf(pool: CallingPool, given: ResumeOptions = {}): RemoteParts {
   // Whoever passes a token or a visitor's name expects to get that session back.
   if (typeof given === 'string') throw invalid('session: expected nothing, or { from: token }, got a string');
-  const { from, maxAgeMs = Infinity } = checkExactOptions('session', given, resumeChecks);
+  const { from, maxAgeMs = Infinity } = checkOptions('session', given, resumeChecks);
   if (typeof from !== 'string') return { pool, session: pool.client.session() };
   const { cookie, since, journal } = readToken(from) ?? {};
   const limitMs = maxAgeMs < Number.MAX_SAFE_INTEGER ? Math.floor(maxAgeMs) : undefined;

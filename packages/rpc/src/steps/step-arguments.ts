@@ -1,4 +1,4 @@
-import { check, checkExactOptions, integer, milliseconds } from '@rserpool/pool/internal';
+import { check, checkOptions, integer, milliseconds } from '@rserpool/pool/internal';
 import type { Checks } from '@rserpool/pool/internal';
 import type { StepOptions } from './step-types.ts';
 
@@ -29,6 +29,6 @@ export function checkStepArguments(name: unknown, action: unknown, options: unkn
   if (typeof name !== 'string' || name.length > maxNameLength || typeof action !== 'function')
     throw new TypeError(`a step takes a name of up to ${maxNameLength} characters, and a function`);
   const owner = `step '${name}'`;
-  const checked = checkExactOptions<StepOptions>(owner, options ?? {}, stepOptionChecks, [], `${owner}: `);
+  const checked = checkOptions<StepOptions>(owner, options ?? {}, stepOptionChecks, [], `${owner}: `);
   return { ...checked, keyTtlMs: checked.keyTtlMs ?? defaultKeyTtlMs };
 }
