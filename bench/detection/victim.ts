@@ -28,6 +28,7 @@ if (options.role === 'registrar') {
     ...network,
     registrars: options.registrars,
     pool: 'Pool',
+    commits: false,
     serve,
   });
   process.send?.({ id: element.id, address: element.address });

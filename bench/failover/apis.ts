@@ -61,12 +61,13 @@ async function serveCounter(session: ServedSession): Promise<void> {
 const cookies = { keys: new Map([[1, Buffer.from(key, 'hex')]]), sealingKeyId: 1 };
 
 const messages: Api = {
-  serve: (options) => PoolElement.register({ ...options, pool, policy, cookies, serve: serveCounter }),
+  serve: (options) =>
+    PoolElement.register({ ...options, pool, policy, cookies, commits: false, serve: serveCounter }),
   connect(options) {
     const user = new PoolUser(options);
     return {
       async open() {
-        const session = await user.openSession(pool);
+        const session = await user.openSession(pool, { commits: false });
         let requests = 0;
         return async () => Number((await session.request(String(++requests))).text());
       },

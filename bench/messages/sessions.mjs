@@ -3,7 +3,7 @@ const data = Buffer.alloc(100, 'x');
 const state = Buffer.alloc(32);
 const cookies = { keys: new Map([[1, Buffer.alloc(32, 'key')]]), sealingKeyId: 1 };
 
-const optionsOf = ({ mode }) => ({ timeoutMs: 60_000, ...(mode.startsWith('commit') && { commits: true }) });
+const optionsOf = ({ mode }) => ({ timeoutMs: 60_000, commits: mode.startsWith('commit') });
 
 /** Replies after the last message, so that every mode has delivered its states before the client closes. */
 async function serveUpload(session, { mode, count }) {

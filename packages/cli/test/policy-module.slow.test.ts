@@ -36,6 +36,7 @@ test('three registrars outlive a policy that throws, and its pool returns when t
   const network = {
     registrars: [first.asap],
     log: (_level: string, event: string) => events.push(event),
+    commits: false,
     serve: () => undefined,
   };
   const servers = await Promise.all([

@@ -195,6 +195,7 @@ describe('a registrar, two elements and their users', () => {
       pool: 'Plain',
       registrars: [own.asapAddress],
       probes: any,
+      commits: false,
       serve: () => undefined,
     });
     const ofServer = new Set<string>();

@@ -78,6 +78,7 @@ test.each(['sctp', 'tcp'] as const)(
     const server = await PoolElement.register({
       ...options,
       pool: 'counter',
+      commits: false,
       async serve(session) {
         let count = 0;
         for await (const message of session) await session.send(`${message.text()} ${++count}`);
@@ -88,7 +89,7 @@ test.each(['sctp', 'tcp'] as const)(
     onTestFinished(() => user.close());
     let userPort: number | undefined;
     user.on('event', (event) => event.type === 'home-found' && (userPort = event.registrar.port));
-    const session = await user.openSession('counter', { timeoutMs: 30_000 });
+    const session = await user.openSession('counter', { commits: false, timeoutMs: 30_000 });
 
     const near = await registrarAt(at(nearPort), '--peer', far.enrp);
     let count = 0;
@@ -136,6 +137,7 @@ test('servers that a restarted registrar rejects warn, show it in their metrics,
         pool,
         registrars: [asap],
         policy: { name: 'random' },
+        commits: false,
         serve: () => undefined,
         log: silent,
       }),

@@ -115,12 +115,14 @@ const ways: Record<string, Way> = {
   },
   async openSession(elements, network, client) {
     for (const element of elements)
-      await keep(PoolElement.register({ ...network, ...element, pool: 'P', serve: () => undefined }));
+      await keep(
+        PoolElement.register({ ...network, ...element, pool: 'P', commits: false, serve: () => undefined }),
+      );
     const user = new PoolUser({ ...network, ...client });
     onTestFinished(() => user.close());
     return () =>
       new Promise((resolve, reject) => {
-        user.openSession('P').then((session) => {
+        user.openSession('P', { commits: false }).then((session) => {
           resolve(session.state.element?.elementId ?? 0);
           session.abort();
         }, reject);

@@ -17,6 +17,7 @@ export function startLightWorker(options: PoolElementOptions): Promise<PoolEleme
   return PoolElement.register({
     ...options,
     cookies: 'plain',
+    commits: false,
     serve: (session) => new JobSession(session, workshop).run(),
   });
 }

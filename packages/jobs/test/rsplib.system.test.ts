@@ -62,6 +62,7 @@ async function rsplibElement(
   const element = await PoolElement.register({
     ...{ pool, registrars: [registrar.asapAddress] },
     policy: { name: 'least-used-degradation', load: 0, degradation: 1 },
+    commits: false,
     serve: async (session) => {
       const conversation = new Conversation(session, userMessage);
       await conversation.sendRsplib({ type: 'ready', info: 'lab' });
@@ -106,7 +107,7 @@ test('scriptingclient gets from our element what it gets from rspserver', async 
   });
   onTestFinished(() => element.abort());
   for (const uploadNeeded of [true, false]) {
-    const session = await user.openSession('Client');
+    const session = await user.openSession('Client', { commits: false });
     for (const { isFromUser, message } of recorded(scriptingClient))
       if (isFromUser) await session.send(encodeScripting(message), { payloadProtocolId: scriptingPpid });
     const answers: object[] = [];

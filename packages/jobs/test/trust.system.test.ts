@@ -128,7 +128,7 @@ describe('whatever the other side sends', () => {
       [job({}), 'xy'],
       [job({ files: [file, { ...file, path: 'x/y' }] }), 'x'], // a file in a file
     ]) {
-      const session = await user.openSession(pool);
+      const session = await user.openSession(pool, { commits: false });
       const conversation = new Conversation(session, elementMessage);
       session.once('disconnect', () => session.abort());
       await conversation.receive();
@@ -150,7 +150,7 @@ describe('whatever the other side sends', () => {
       await element(pool, { log: () => undefined });
       const user = new PoolUser({ registrars: registrars() });
       onTestFinished(() => user.close());
-      const conversation = new Conversation(await user.openSession(pool), elementMessage);
+      const conversation = new Conversation(await user.openSession(pool, { commits: false }), elementMessage);
       await conversation.sendControl({ type: 'claim', version: formatVersion, run: 'a', slots: 1 });
       await conversation.sendControl({ ...job({}), proof });
       const answers = [
@@ -175,6 +175,7 @@ describe('whatever the other side sends', () => {
     const pool = newPool();
     const evil = await PoolElement.register({
       ...{ pool, registrars: registrars(), policy: { name: 'round-robin' } },
+      commits: false,
       serve: async (session) => {
         const conversation = new Conversation(session, userMessage);
         await conversation.sendControl({

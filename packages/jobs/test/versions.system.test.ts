@@ -85,7 +85,7 @@ describe.skipIf(isSkipped).each([1, 2])('job format %i', (version) => {
     await element(pool, { log: (_, event, fields) => event === 'job refused' && logged.push(fields) });
     const user = new PoolUser({ registrars: registrars() });
     onTestFinished(() => user.close());
-    const conversation = new Conversation(await user.openSession(pool), elementMessage);
+    const conversation = new Conversation(await user.openSession(pool, { commits: false }), elementMessage);
     expect(await conversation.receive()).toMatchObject({ message: { type: 'not-ready' } });
     if (version === 1) {
       expect(await conversation.receive()).toMatchObject({ message: { type: 'ready' } });
@@ -100,6 +100,7 @@ describe.skipIf(isSkipped).each([1, 2])('job format %i', (version) => {
     const pool = newPool();
     const machine = await PoolElement.register({
       ...{ pool, registrars: registrars(), policy: { name: 'round-robin' } },
+      commits: false,
       serve: async (session) => {
         const greeting = { type: 'ready', info: 'node1 (rserpool)' } as const;
         await new Conversation(session, userMessage).sendRsplib(greeting, version === 1 ? 0 : version);
@@ -120,7 +121,7 @@ test.skipIf(isSkipped)(
     await element(pool);
     const user = new PoolUser({ registrars: registrars() });
     onTestFinished(() => user.close());
-    const session = await user.openSession(pool);
+    const session = await user.openSession(pool, { commits: false });
     const ended = new Promise((resolve) => session.once('disconnect', resolve));
     const conversation = new Conversation(session, elementMessage);
     await conversation.receive();

@@ -33,6 +33,7 @@ async function startServer(keys: TestKeys, registrars: readonly Registrar[]): Pr
     credential: keys.path('server'),
     registrars: registrars.map(({ asapAddress }) => asapAddress),
     pool: 'rows',
+    commits: false,
     serve: vi.fn(),
     log: vi.fn(),
     probes,

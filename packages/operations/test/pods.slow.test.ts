@@ -43,7 +43,14 @@ async function sidecarOf(address: string): Promise<string> {
 /** 'joined', or the error. */
 async function join(pool: string, registrar: string, options: SecurityOptions): Promise<string> {
   try {
-    const given = { pool, registrars: [registrar], serve: () => undefined, log: silent, timeoutMs: 30_000 };
+    const given = {
+      pool,
+      registrars: [registrar],
+      commits: false,
+      serve: () => undefined,
+      log: silent,
+      timeoutMs: 30_000,
+    };
     await (await PoolElement.register({ ...given, ...options })).abort();
     return 'joined';
   } catch (thrown) {

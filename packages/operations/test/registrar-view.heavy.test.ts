@@ -41,6 +41,7 @@ test('reads a handlespace of many pages', async () => {
       pool: number % 2 === 0 ? 'Even' : 'Odd',
       elementId: number,
       registrars: [registrar.asapAddress],
+      commits: false,
       serve: () => undefined,
     });
     endings.push(() => element.abort());

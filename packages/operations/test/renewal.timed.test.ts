@@ -47,6 +47,7 @@ class Site {
   async server(options: Partial<PoolElementOptions> = this.as('server')): Promise<PoolElement> {
     const element = await PoolElement.register({
       pool: 'orders',
+      commits: false,
       serve: () => undefined,
       registrars: this.#registrars,
       log: silent,
@@ -115,7 +116,7 @@ describe('files that change', { concurrent: true }, () => {
       }
     };
     const first = await site.server({ ...site.as('server'), serve });
-    const session = await site.user().openSession('orders');
+    const session = await site.user().openSession('orders', { commits: false });
     site.keys.write('server/state.key', 'ab'.repeat(32));
     await once(first, 'state-key');
     await session.request('saved');
@@ -130,7 +131,7 @@ describe('files that change', { concurrent: true }, () => {
   test('a removed client loses its session', async ({ site, expect }) => {
     await site.registrar();
     const server = await site.server();
-    await site.user().openSession('orders');
+    await site.user().openSession('orders', { commits: false });
     await site.keys.update(site.keys.read('access.txt').replace(/^client.*/m, ''));
     await expect.poll(() => server.state.denied, waiting).toBeGreaterThan(0);
     expect(server.sessions.size).toBe(0);

@@ -106,7 +106,12 @@ describe.each(proofs)('with $proof', ({ flags, options }) => {
   test('register', async () => {
     const register = async (identity: string) =>
       (
-        await PoolElement.register({ pool: 'orders', serve: () => undefined, ...client(identity) })
+        await PoolElement.register({
+          pool: 'orders',
+          commits: false,
+          serve: () => undefined,
+          ...client(identity),
+        })
       ).deregister();
     expect(await whoMay(register)).toEqual(['server', 'rival']);
   });
@@ -137,7 +142,8 @@ describe.each(proofs)('with $proof', ({ flags, options }) => {
   test.each(['bank', 'operator'])('the session of %s fails with the reason', async (identity) => {
     const user = new PoolUser(client(identity));
     onTestFinished(() => user.close());
-    const request = async () => (await user.openSession('orders', { deadlineMs: 1_000 })).request('hello');
+    const request = async () =>
+      (await user.openSession('orders', { commits: false, deadlineMs: 1_000 })).request('hello');
     await expect(request()).rejects.toThrow(`'${identity}' may not use pool 'orders'`);
   });
 
@@ -189,6 +195,7 @@ describe.each(proofs)('with $proof', ({ flags, options }) => {
       const replacing = PoolElement.register({
         pool: 'orders',
         elementId: 7,
+        commits: false,
         serve: () => undefined,
         ...client('rival', asap),
       });
@@ -235,10 +242,11 @@ test('a client refuses a registrar and a server whose identities lack those role
       credential: keys.path('bank'),
       registrars,
       pool: 'orders',
+      commits: false,
       serve: () => undefined,
     });
     const user = new PoolUser({ credential: keys.path('client'), registrars, log: silent });
-    await expect(user.openSession('orders', { timeoutMs: 1_500 })).rejects.toThrow(message);
+    await expect(user.openSession('orders', { commits: false, timeoutMs: 1_500 })).rejects.toThrow(message);
     await Promise.all([user.close(), server.abort()]);
     await registrar.stop();
   }

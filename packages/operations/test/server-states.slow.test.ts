@@ -28,6 +28,7 @@ async function register(home: current.Registrar, options: Partial<current.PoolEl
     ...quickly,
     pool: 'web',
     registrars: [home.asapAddress],
+    commits: false,
     serve: () => undefined,
     allowDrain: true,
     healthCheckIntervalMs: 20,
@@ -112,7 +113,7 @@ test('a server can start drained if somebody can resume it, and clients are told
   await untilListed(registrar, ['drained: started drained']);
   const user = new current.PoolUser({ log, registrars: [registrar.asapAddress] });
   onTestFinished(() => user.close());
-  await expect(user.openSession('web', { timeoutMs: 60_000 })).rejects.toMatchObject({
+  await expect(user.openSession('web', { commits: false, timeoutMs: 60_000 })).rejects.toMatchObject({
     code: 'unknown-pool',
     message: "[unknown-pool] pool 'web': unknown pool: its servers are out of service: 1 drained",
   });
@@ -125,7 +126,7 @@ test('an order that nobody waits for starts a drain without limit, and drains th
   const element = await register(registrar, { drainTimeoutMs: Infinity });
   const user = new current.PoolUser({ log, registrars: [registrar.asapAddress] });
   onTestFinished(() => user.close());
-  await user.openSession('web', { timeoutMs: 60_000 });
+  await user.openSession('web', { commits: false, timeoutMs: 60_000 });
   await vi.waitFor(() => expect(element.sessions.size).toBe(1), waiting);
   const [session] = element.sessions;
   const listeners: number[] = [];

@@ -24,7 +24,8 @@ test('a watch learns the sessions of each message server from its home registrar
     );
 
   const user = newUser([first]);
-  const open = (pool: string) => user.openSession(pool, { timeoutMs: 60_000, waitForPool: true });
+  const open = (pool: string) =>
+    user.openSession(pool, { commits: false, timeoutMs: 60_000, waitForPool: true });
   const sessions = await Promise.all(['plain', 'plain', 'plain', 'loaded'].map(open));
   await until(() => loaded.sessions.size === 1);
   loaded.updatePolicy({ ...policy, load: 0.1 });

@@ -69,7 +69,7 @@ test('an element behind port forwarding is reached where it says, by users and b
     serve: echo('x'),
   });
   expect(element.address).toBe(`tcp://${users.address}`);
-  const session = await newUser([second]).openSession('TestPool');
+  const session = await newUser([second]).openSession('TestPool', { commits: false });
   expect(await ask(session, 'a')).toBe('x:a');
   expect(users.connections).toBe(1);
   const [copy] = second.state.pools[0]?.elements ?? [];
@@ -106,7 +106,7 @@ test('advertised addresses without ports get the bound ones', async () => {
   const asapListen = await freeAddress();
   const advertise = { users: '127.0.0.1', registrars: '127.0.0.1' };
   await startElement([registrar], { transport: 'tcp', asapListen, advertise, serve: echo('x') });
-  expect(await ask(await newUser([registrar]).openSession('TestPool'), 'a')).toBe('x:a');
+  expect(await ask(await newUser([registrar]).openSession('TestPool', { commits: false }), 'a')).toBe('x:a');
   expect(`127.0.0.1:${registrar.state.pools[0]?.elements[0]?.asapTransport?.port}`).toBe(asapListen);
 });
 
@@ -129,5 +129,5 @@ test('an SCTP endpoint accepts its own port and the advertised one, at one UDP p
   });
   await startElement([registrar], { transport, serve: echo('x') });
   const user = newUser([], { transport, registrars: [`${outer}?udp=${port}`] });
-  expect(await ask(await user.openSession('TestPool'), 'a')).toBe('x:a');
+  expect(await ask(await user.openSession('TestPool', { commits: false }), 'a')).toBe('x:a');
 });

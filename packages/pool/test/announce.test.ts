@@ -27,11 +27,12 @@ test.skipIf(lacks(await missingLoopbackMulticast()))(
       announce: loopback,
       pool: 'TestPool',
       elementId: 7,
+      commits: false,
       serve: echo('x'),
     });
     const user = new PoolUser({ registrars, announce: loopback });
     await until(() => [one, two].every(({ state }) => state.pools[0]?.elements[0]?.elementId === 7));
-    const session = await user.openSession('TestPool');
+    const session = await user.openSession('TestPool', { commits: false });
     expect(session.state.element).toMatchObject({ elementId: 7 });
     const { home } = element.state;
     expect([one.asapAddress, two.asapAddress]).toContain(home && `sctp://${addressText(home)}`);

@@ -60,7 +60,7 @@ async function system(transport: TransportName = 'auto') {
       registrar.state.pools.flatMap(({ elements }) => elements.map(({ elementId }) => elementId)),
     ).toEqual([7]);
     expect(registrar.state.peers.filter(({ state }) => state === 'active')).toEqual([]);
-    const session = await newUser([registrar]).openSession('TestPool');
+    const session = await newUser([registrar]).openSession('TestPool', { commits: false });
     expect(await ask(session, 'still')).toBe('ok:still');
   };
   return { registrar, element, unharmed };

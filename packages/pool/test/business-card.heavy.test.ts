@@ -26,7 +26,7 @@ describe('business cards (RFC 5352 section 3.9)', () => {
     await startElement([registrar], { ...priority(5), elementId: 2, serve: echo('second') });
     await startElement([registrar], { ...priority(1), elementId: 3, serve: echo('third') });
 
-    const session = await newUser([registrar]).openSession('TestPool');
+    const session = await newUser([registrar]).openSession('TestPool', { commits: false });
     expect(await ask(session, 'hello')).toBe('first:hello');
     expect(session.state).toMatchObject({ element: { elementId: 1 }, recommended: [3] });
     expect(await movedTo(session, () => first.abort())).toBe(3);
@@ -37,7 +37,7 @@ describe('business cards (RFC 5352 section 3.9)', () => {
     const start = (elementId: number): Promise<PoolElement> =>
       startElement([registrar], { elementId, serve: echo(String(elementId)), recommend: 2 });
     const elements = [await start(1), await start(2), await start(3)];
-    const session = await newUser([registrar]).openSession('TestPool');
+    const session = await newUser([registrar]).openSession('TestPool', { commits: false });
     await until(() => session.state.recommended.length === 2);
     const servedBy = session.state.element?.elementId ?? 0;
     const others = [1, 2, 3].filter((id) => id !== servedBy);
@@ -57,7 +57,7 @@ describe('business cards (RFC 5352 section 3.9)', () => {
     await startElement([registrar], { elementId: 1, serve });
     const user = newUser([registrar]);
     const [element] = await user.resolve('TestPool');
-    const session = await user.openSession('TestPool');
+    const session = await user.openSession('TestPool', { commits: false });
     await until(() => served !== undefined);
     if (element === undefined) throw new Error('not resolved');
     expect(() => served?.recommend(new Array<typeof element>(5_000).fill(element))).toThrow(
@@ -73,7 +73,7 @@ it('a user that sends nothing is closed after idleTimeoutMs, and goes on elsewhe
   const ends: string[] = [];
   const serve = (session: ServedSession): void => void session.once('end', (reason) => ends.push(reason));
   await startElement([registrar], { elementId: 1, serve, idleTimeoutMs: 50 });
-  const session = await newUser([registrar]).openSession('TestPool');
+  const session = await newUser([registrar]).openSession('TestPool', { commits: false });
   await startElement([registrar], { elementId: 2, serve });
   await until(() => session.state.element?.elementId === 2);
   expect(ends).toEqual(['closed']);

@@ -312,7 +312,7 @@ describe('mistakes', () => {
     const { open } = await startPool();
     await expect(open({ deriveState: () => undefined })).rejects.toThrow(/deriveState.*commits/);
     await expect(open({ resend: false })).rejects.toThrow(/resend.*commits/);
-    await expect(open({ commits: false, commitTimeoutMs: 1 })).rejects.toThrow(/commits: true/);
+    await expect(open({ commits: false, commitTimeoutMs: 1 })).rejects.toThrow(/commits: false/);
   });
 
   test('a server without commits is named, and then skipped', async () => {

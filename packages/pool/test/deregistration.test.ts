@@ -10,6 +10,7 @@ test('the association with the registrar ends in order when an element has dereg
   const element = await PoolElement.register({
     registrars: [registrar.asapAddress],
     pool: 'Short',
+    commits: false,
     serve: () => undefined,
     log,
   });

@@ -40,7 +40,7 @@ test('users find a server that is already there, and talk to it directly', async
 
   element.updatePolicy({ name: 'least-used', load: 0.5 });
   await until(() =>
-    expect(user.openSession('TestPool', { timeoutMs: 500 })).rejects.toMatchObject({
+    expect(user.openSession('TestPool', { commits: false, timeoutMs: 500 })).rejects.toMatchObject({
       code: ErrorCode.noElement,
       message: expect.stringContaining('udp') as string,
     }),

@@ -47,7 +47,7 @@ test.each([
     await startElement([registrar], { serve: count, ...(cookies === undefined ? {} : { cookies }) }),
     await startElement([registrar], { serve: count, ...(cookies === undefined ? {} : { cookies }) }),
   ];
-  const session = await newUser([registrar]).openSession('TestPool');
+  const session = await newUser([registrar]).openSession('TestPool', { commits: false });
   expect(await ask(session, 'a')).toBe('a=1');
   expect(await ask(session, 'b')).toBe('b=2');
   const first = servedBy(session, elements);
@@ -70,7 +70,7 @@ test('an element with another key does not take the state', async () => {
   const refused: string[] = [];
   for (const element of elements)
     element.on('session', (served) => served.on('state-refused', (why) => refused.push(why)));
-  const session = await newUser([registrar]).openSession('TestPool');
+  const session = await newUser([registrar]).openSession('TestPool', { commits: false });
   expect(await ask(session, 'a')).toBe('a=1');
   await servedBy(session, elements)?.abort();
   expect(await ask(session, 'b')).toBe('b=1'); // begins anew: the state cannot be trusted
@@ -81,6 +81,7 @@ test('when all elements are gone a session waits for one to come', async () => {
   const registrar = await startRegistrar();
   const element = await startElement([registrar], { serve: count });
   const session = await newUser([registrar]).openSession('TestPool', {
+    commits: false,
     retryDelayMs: { min: 20, max: 100 },
   });
   expect(await ask(session, 'a')).toBe('a=1');
@@ -110,7 +111,7 @@ test.skipIf(lacks(missingPosix('SIGSTOP'))).each(['SIGKILL', 'SIGSTOP'] as const
       serve: echo('x'),
     });
     await until(() => survivor.state.pools[0]?.elements[0]?.elementId === 7);
-    const session = await newUser([survivor]).openSession('TestPool');
+    const session = await newUser([survivor]).openSession('TestPool', { commits: false });
     expect(await ask(session, 'a')).toBe('x:a');
     victim.kill(signal);
     await until(

@@ -40,7 +40,7 @@ test('the sessions of a sick server move to another one', async () => {
     drainTimeoutMs: 50,
     log: silent,
   });
-  const session = await newUser(registrars).openSession('TestPool');
+  const session = await newUser(registrars).openSession('TestPool', { commits: false });
   expect(await ask(session, 'a')).toBe('first:a');
   await startElement(registrars, { serve: echo('second') });
   isHealthy = false;

@@ -18,7 +18,7 @@ test('a killed process is noticed by its machine, not by its silence', async () 
     registrars: [String(asapAddress)],
     serve: () => undefined,
   });
-  const session = await newUser([registrar]).openSession('Killed');
+  const session = await newUser([registrar]).openSession('Killed', { commits: false });
   await session.request('there?');
 
   const userNotices = once(session, 'disconnect');

@@ -8,7 +8,8 @@ afterEach(() => vi.unstubAllEnvs());
 
 async function answersOf(user: PoolUser, count: number): Promise<string> {
   const answers: string[] = [];
-  while (answers.length < count) answers.push(await ask(await user.openSession('TestPool'), '?'));
+  while (answers.length < count)
+    answers.push(await ask(await user.openSession('TestPool', { commits: false }), '?'));
   return answers
     .map(([mark]) => mark)
     .sort()
@@ -42,7 +43,9 @@ test('a required label holds against the recommendations of a server', async () 
       return echo('first')(served);
     },
   });
-  const session = await newUser(registrars, { requireLabels: labels }).openSession('TestPool');
+  const session = await newUser(registrars, { requireLabels: labels }).openSession('TestPool', {
+    commits: false,
+  });
   expect(await ask(session, '1')).toBe('first:1');
   await startElement(registrars, { serve: echo('second'), labels });
   await first.abort();

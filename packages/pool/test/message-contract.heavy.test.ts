@@ -23,7 +23,7 @@ async function startPool(
   const element = await startElement([registrar], { serve, log });
   const user = newUser([registrar], { log, ...userOptions });
   const accepted = once(element, 'session');
-  const session = await user.openSession('TestPool', { retryDelayMs: { min: 1, max: 20 } });
+  const session = await user.openSession('TestPool', { commits: false, retryDelayMs: { min: 1, max: 20 } });
   const [served] = (await accepted) as [ServedSession];
   return { registrar, element, user, session, served, warnings };
 }
@@ -75,7 +75,7 @@ describe('delivery', () => {
       },
     });
     for (const text of ['first', 'second']) {
-      const session = await newUser([registrar]).openSession('TestPool');
+      const session = await newUser([registrar]).openSession('TestPool', { commits: false });
       await session.send(text);
       await session.close();
     }
@@ -96,7 +96,7 @@ describe('delivery', () => {
         done.push(await sleep(100, 'commit'));
       },
     });
-    const session = await newUser([registrar]).openSession('TestPool');
+    const session = await newUser([registrar]).openSession('TestPool', { commits: false });
     await session.send('row');
     await session.close();
     await element.drain(100_000);
@@ -195,7 +195,7 @@ describe('events', () => {
       session.failover();
       expect((await once(element, 'serve-error'))[0]).toBe(failure);
       session.abort();
-      expect(await ask(await user.openSession('TestPool'), 'x')).toBe('ok:x');
+      expect(await ask(await user.openSession('TestPool', { commits: false }), 'x')).toBe('ok:x');
     });
 
     test("ends its client's session with the cause", async () => {
@@ -226,7 +226,7 @@ describe('cancellation', () => {
     });
     const { signal } = new AbortController();
     const user = newUser([registrar], { signal });
-    await user.openSession('TestPool', { signal });
+    await user.openSession('TestPool', { commits: false, signal });
     await user.watch('TestPool', { signal }).next();
     await Promise.all([user[Symbol.asyncDispose](), connect('TestPool', { registrars, signal }).close()]);
     expect(getEventListeners(signal, 'abort')).toEqual([]);
@@ -237,7 +237,9 @@ describe('cancellation', () => {
     for (let ticks = 0; ticks < 12; ticks++) {
       const user = newUser([registrar]);
       await user.resolve('TestPool');
-      const opening = user.openSession('TestPool').catch((error: unknown) => (error as RSerPoolError).code);
+      const opening = user
+        .openSession('TestPool', { commits: false })
+        .catch((error: unknown) => (error as RSerPoolError).code);
       for (let tick = 0; tick < ticks; tick++) await Promise.resolve();
       await user.close();
       expect([await opening, user.sessions.size]).toEqual(['closed', 0]);

@@ -14,7 +14,10 @@ async function startPool(options: ElementOptions, sessionOptions: SessionOptions
   const registrar = await startRegistrar();
   const first = await startElement([registrar], { log, processingTimeoutMs: 100_000, ...options });
   const accepted = once(first, 'session');
-  const session = await newUser([registrar], { log }).openSession('TestPool', sessionOptions);
+  const session = await newUser([registrar], { log }).openSession('TestPool', {
+    commits: false,
+    ...sessionOptions,
+  });
   const [served] = (await accepted) as [ServedSession];
   await startElement([registrar], {
     async serve(next) {

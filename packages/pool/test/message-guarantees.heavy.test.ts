@@ -143,7 +143,7 @@ test('await using closes sessions, clients, servers and registrars', async () =>
   const registrar = await startRegistrar();
   const element = await startElement([registrar], { serve: echo('') });
   const user = newUser([registrar]);
-  const session = await user.openSession('TestPool');
+  const session = await user.openSession('TestPool', { commits: false });
 
   await dispose(session);
   await expect(session.send('late')).rejects.toMatchObject({ code: 'closed' });

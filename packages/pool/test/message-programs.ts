@@ -62,7 +62,11 @@ async function startPool({ transport, client, server }: Setting) {
       timeoutMs: 60_000,
       deregistrationTimeoutMs: 500,
     };
-    const element = await PoolElement.register({ ...options, serve: (session) => serve(session) });
+    const element = await PoolElement.register({
+      ...options,
+      commits: false,
+      serve: (session) => serve(session),
+    });
     onTestFinished(() => element.abort());
   }
   const user = new PoolUser(network);
@@ -70,7 +74,12 @@ async function startPool({ transport, client, server }: Setting) {
   return (program: typeof serve, options: SessionOptions = {}): Promise<Session> => {
     serve = program;
     const patient = { timeoutMs: 60_000, retryDelayMs: { min: 1, max: 5 }, maxDeliveryAttempts: 100 };
-    return user.openSession('TestPool', { ...patient, orderFailoverEvents: true, ...options });
+    return user.openSession('TestPool', {
+      commits: false,
+      ...patient,
+      orderFailoverEvents: true,
+      ...options,
+    });
   };
 }
 

@@ -17,7 +17,7 @@ async function startPool(options: ElementOptions, next: ElementOptions = options
   await startElement([registrar], { ...common(1), ...next });
   const user = newUser([registrar], { log: silent });
   const sessionOptions = { resend: true, maxDeliveryAttempts: 3, retryDelayMs: { min: 1, max: 5 } };
-  return { first, user, session: await user.openSession('TestPool', sessionOptions) };
+  return { first, user, session: await user.openSession('TestPool', { commits: false, ...sessionOptions }) };
 }
 
 describe('a drain', () => {

@@ -23,7 +23,11 @@ async function startPool(options: ElementOptions, closeTimeoutMs = 60_000) {
   const element = await startElement([registrar], { serve: ignore, log, ...options });
   const user = newUser([registrar], { log, timing: { closeTimeoutMs } });
   const accepted = once(element, 'session');
-  const session = await user.openSession('TestPool', { resend: true, retryDelayMs: { min: 1, max: 20 } });
+  const session = await user.openSession('TestPool', {
+    commits: false,
+    resend: true,
+    retryDelayMs: { min: 1, max: 20 },
+  });
   const [served] = (await accepted) as [ServedSession];
   return { element, user, session, served, warnings };
 }
@@ -98,7 +102,9 @@ test('a session that every server rejects says so in its error', async () => {
   ignoreStalls();
   const { element, user } = await startPool({});
   element.on('session', (next) => next.reject());
-  const reply = user.openSession('TestPool', { deadlineMs: 1_000 }).then((session) => session.request('x'));
+  const reply = user
+    .openSession('TestPool', { commits: false, deadlineMs: 1_000 })
+    .then((session) => session.request('x'));
   await expect(reply).rejects.toThrow('servers have rejected the session');
 });
 
@@ -215,7 +221,7 @@ test('a cookies function that throws ends only its session', async () => {
       return cookies;
     },
   });
-  const other = await user.openSession('TestPool');
+  const other = await user.openSession('TestPool', { commits: false });
   served.saveState(Uint8Array.of(1));
   await once(session, 'cookie');
   isBroken = true;

@@ -55,8 +55,8 @@ test.each([{ deadlineMs: 60_000 }, { signal: new AbortController().signal }])(
   async (patience) => {
     const registrar = await startRegistrar();
     const user = newUser([registrar]);
-    const opening = user.openSession('TestPool', patience);
-    await expect(user.openSession('TestPool')).rejects.toThrow('[unknown-pool]');
+    const opening = user.openSession('TestPool', { commits: false, ...patience });
+    await expect(user.openSession('TestPool', { commits: false })).rejects.toThrow('[unknown-pool]');
     await startElement([registrar], { serve: echo('a') });
     expect(await ask(await opening, 'x')).toBe('a:x');
   },
@@ -66,7 +66,8 @@ test('one client gets all of maxSessions, and deregister may listen to a signal'
   const registrar = await startRegistrar();
   const element = await startElement([registrar], { serve: echo('a'), maxSessions: 20 });
   const user = newUser([registrar]);
-  for (let count = 0; count < 20; count++) await ask(await user.openSession('TestPool'), 'x');
+  for (let count = 0; count < 20; count++)
+    await ask(await user.openSession('TestPool', { commits: false }), 'x');
   expect(element.sessions.size).toBe(20);
   await element.deregister('SIGTERM' as never);
   expect(registrar.state.pools).toEqual([]);

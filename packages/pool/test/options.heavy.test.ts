@@ -12,9 +12,13 @@ const serve = (): void => undefined;
 
 test.each<[string, object, (options: object) => unknown]>([
   ['Registrar.start', registrarChecks, (options) => Registrar.start(options)],
-  ['register', poolElementChecks, (options) => PoolElement.register({ pool: 'P', serve, ...options })],
+  [
+    'register',
+    poolElementChecks,
+    (options) => PoolElement.register({ pool: 'P', commits: false, serve, ...options }),
+  ],
   ['PoolUser', poolUserChecks, (options) => new PoolUser(options)],
-  ['openSession', sessionChecks, (options) => new PoolUser().openSession('P', { commits: true, ...options })],
+  ['openSession', sessionChecks, (options) => new PoolUser().openSession('P', options)],
 ])('%s checks every option', async (_name, checks, use) => {
   for (const name of Object.keys(checks)) {
     const attempt = async (): Promise<void> => {
@@ -33,6 +37,7 @@ test.each<[Partial<Record<keyof PoolElementOptions | 'registrar', unknown>>, str
     "registrars: expected a list of addresses like ['10.0.0.1:3863'], got '10.0.0.1'",
   ],
   [{ serve: undefined }, 'serve: expected a function, got nothing'],
+  [{ commits: undefined }, "commits: a server with 'serve' must set this option. Set 'commits: true' if"],
   [{ maxSessions: '4' }, "maxSessions: expected a whole number from 1 on, got '4'"],
   [
     { timing: { heartbeatIntervalMs: -1 } },
@@ -51,7 +56,7 @@ test.each<[Partial<Record<keyof PoolElementOptions | 'registrar', unknown>>, str
     'policy.name: expected one of round-robin, weighted-round-robin, random, ',
   ],
 ])('%j', async (options, message) => {
-  const wrong = { pool: 'P', serve, ...options } as PoolElementOptions;
+  const wrong = { pool: 'P', commits: false, serve, ...options } as PoolElementOptions;
   await expect(PoolElement.register(wrong)).rejects.toThrow(`[invalid-argument] ${message}`);
 });
 
@@ -63,6 +68,7 @@ test('undefined is as good as not given', async () => {
     ...Object.fromEntries(names),
     pool: 'TestPool',
     registrars: [registrar.asapAddress],
+    commits: false,
     serve,
   });
   expect(registrar.state.pools[0]?.elements).toHaveLength(2);
@@ -94,7 +100,7 @@ test('leaving ends in its time, also when no registrar is left', async () => {
     startElement([registrar], { serve: echo('a'), deregistrationTimeoutMs: 600_000, log: silent });
   const [drained, deregistered, aborted] = [await start(), await start(), await start()];
   const user = newUser([registrar], { log: silent });
-  await Promise.all([1, 2, 3].map(() => user.openSession('TestPool')));
+  await Promise.all([1, 2, 3].map(() => user.openSession('TestPool', { commits: false })));
   await registrar.stop();
   await Promise.all([drained.drain(300), deregistered.deregister(300), aborted.abort()]);
   await user.close();
@@ -103,7 +109,11 @@ test('leaving ends in its time, also when no registrar is left', async () => {
 
 test('a client may wait for the first server of a pool', async () => {
   const registrar = await startRegistrar();
-  const opening = newUser([registrar]).openSession('TestPool', { waitForPool: true, timeoutMs: Infinity });
+  const opening = newUser([registrar]).openSession('TestPool', {
+    commits: false,
+    waitForPool: true,
+    timeoutMs: Infinity,
+  });
   await startElement([registrar], { elementId: 7, serve: echo('a') });
   expect((await opening).state.element?.elementId).toBe(7);
 });
@@ -118,7 +128,7 @@ test('without a log, errors of `serve` are on the console with their stack, but 
       throw new TypeError('no such table');
     },
   });
-  await newUser([registrar], { log: silent }).openSession('TestPool');
+  await newUser([registrar], { log: silent }).openSession('TestPool', { commits: false });
   await until(() => sessions > 2);
   const [first = []] = printed.mock.calls;
   expect(first[0]).toMatch(

@@ -32,6 +32,6 @@ test('an oversized state is rejected with its real size, and never saved in part
       }
     },
   });
-  const session = await newUser([registrar]).openSession('TestPool');
+  const session = await newUser([registrar]).openSession('TestPool', { commits: false });
   expect((await session.request('save')).text()).toBe('save 5000000,5000000,5000000,5000000');
 });

@@ -95,7 +95,10 @@ test.each([1, 2])('a poison request is given up despite %i awaited closes in fin
         }
       },
     });
-  const session = await newUser([registrar]).openSession('Parsers', { maxDeliveryAttempts: 2 });
+  const session = await newUser([registrar]).openSession('Parsers', {
+    commits: false,
+    maxDeliveryAttempts: 2,
+  });
   await expect(session.request('{')).rejects.toMatchObject({ code: 'no-element' });
   expect((await session.request('1')).text()).toBe('number');
   expect(received).toEqual(['{', '{', '1']);
@@ -115,6 +118,9 @@ test('a request is given up if serve fails before it reads, and closes in finall
         }
       },
     });
-  const session = await newUser([registrar]).openSession('Orders', { maxDeliveryAttempts: 2 });
+  const session = await newUser([registrar]).openSession('Orders', {
+    commits: false,
+    maxDeliveryAttempts: 2,
+  });
   await expect(session.request('tea')).rejects.toThrow('every server failed on the request');
 });

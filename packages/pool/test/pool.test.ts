@@ -23,7 +23,7 @@ test('users are spread over the elements by the policy of the pool', async () =>
   const user = newUser([registrar]);
   const replies: string[] = [];
   for (let index = 0; index < 4; index++) {
-    const session = await user.openSession('TestPool');
+    const session = await user.openSession('TestPool', { commits: false });
     replies.push(await ask(session, 'x'));
     await session.close();
   }
@@ -62,7 +62,7 @@ test('draining: no new sessions, the old ones end, then the element is gone', as
   const registrar = await startRegistrar();
   const old = await startElement([registrar], { elementId: 1, serve: echo('old') });
   const user = newUser([registrar]);
-  const session = await user.openSession('TestPool', { resend: true });
+  const session = await user.openSession('TestPool', { commits: false, resend: true });
   expect(await ask(session, '1')).toBe('old:1');
   await startElement([registrar], { elementId: 2, serve: echo('new') });
   const drained = old.drain(200);
@@ -77,10 +77,10 @@ test('a full element rejects, its user tries another, and nobody is reported', a
   const registrar = await startRegistrar();
   await startElement([registrar], { elementId: 1, maxSessions: 1, serve: echo('one') });
   const user = newUser([registrar]);
-  const first = await user.openSession('TestPool');
+  const first = await user.openSession('TestPool', { commits: false });
   expect(await ask(first, 'x')).toBe('one:x');
   await startElement([registrar], { elementId: 2, serve: echo('two') });
-  const open = (): Promise<Session> => user.openSession('TestPool', { resend: true });
+  const open = (): Promise<Session> => user.openSession('TestPool', { commits: false, resend: true });
   const sessions = await Promise.all([open(), open()]);
   expect(await Promise.all(sessions.map((session) => ask(session, 'y')))).toEqual(['two:y', 'two:y']);
   expect(registrar.engine.statistics.failureReports).toBe(0);
@@ -109,7 +109,9 @@ test.skipIf(lacks(await missingAddress('127.0.0.3')))(
     const port = Number(element.address.split(':').at(-1));
     for (let count = 0; count < 30; count++) greedy.connect(at('127.0.0.1', port), handler);
     await until(() => element.sessions.size === 20);
-    const session = await newUser([registrar], { environment: false }).openSession('TestPool');
+    const session = await newUser([registrar], { environment: false }).openSession('TestPool', {
+      commits: false,
+    });
     expect(await ask(session, 'x')).toBe('one:x');
     greedy.close();
   },
@@ -119,22 +121,30 @@ test('an unknown pool is an error with its own code', async () => {
   const user = newUser([await startRegistrar()]);
   expect(await codeOf(user.resolve('Nowhere'))).toBe(ErrorCode.unknownPool);
   await until(async () =>
-    expect(await codeOf(user.openSession('Nowhere', { deadlineMs: 100 }))).toBe(ErrorCode.unknownPool),
+    expect(await codeOf(user.openSession('Nowhere', { commits: false, deadlineMs: 100 }))).toBe(
+      ErrorCode.unknownPool,
+    ),
   );
 });
 
 test('without a registrar every wait can be aborted', async () => {
   const registrars = ['127.0.0.1:1'];
   const signal = AbortSignal.timeout(100);
-  const register = PoolElement.register({ registrars, pool: 'TestPool', signal, serve: echo('a') });
+  const register = PoolElement.register({
+    registrars,
+    pool: 'TestPool',
+    signal,
+    commits: false,
+    serve: echo('a'),
+  });
   expect(await codeOf(register)).toBe(ErrorCode.aborted);
   const user = newUser([], { huntTimeoutMs: 50 });
   expect(await codeOf(user.resolve('TestPool', { signal: AbortSignal.timeout(100) }))).toBe(
     ErrorCode.aborted,
   );
-  expect(await codeOf(user.openSession('TestPool', { signal: AbortSignal.timeout(100) }))).toBe(
-    ErrorCode.aborted,
-  );
+  expect(
+    await codeOf(user.openSession('TestPool', { commits: false, signal: AbortSignal.timeout(100) })),
+  ).toBe(ErrorCode.aborted);
 });
 
 test('a registration that the registrar refuses says why', async () => {

@@ -4,7 +4,13 @@ import { PoolElement, PoolUser, Registrar, silent } from '../src/index.ts';
 afterEach(() => void vi.unstubAllEnvs());
 
 const loopback = { asap: '127.0.0.1:0', enrp: '127.0.0.1:0', log: silent };
-const server = { pool: 'P', serve: () => undefined, registrars: ['127.0.0.1:1'], log: silent };
+const server = {
+  pool: 'P',
+  commits: false,
+  serve: () => undefined,
+  registrars: ['127.0.0.1:1'],
+  log: silent,
+};
 const components: [string, (options: object) => Promise<unknown>][] = [
   ['Registrar', (options) => Registrar.start({ ...loopback, ...options })],
   ['PoolElement', (options) => PoolElement.register({ ...server, ...options })],

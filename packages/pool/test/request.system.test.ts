@@ -15,7 +15,7 @@ async function wait(session: ServedSession): Promise<void> {
 test('two callers at once each get their own reply', async () => {
   const registrar = await startRegistrar();
   await startElement([registrar], { serve: wait });
-  const session = await newUser([registrar]).openSession('TestPool');
+  const session = await newUser([registrar]).openSession('TestPool', { commits: false });
   const replies = await Promise.all(['30', '0', '10'].map((text) => session.request(text)));
   expect(replies.map((reply) => reply.text())).toEqual(['waited 30', 'waited 0', 'waited 10']);
 });
@@ -25,7 +25,7 @@ test('a request is answered although its element is killed before it replies', a
   const options = { registrars: [registrar.asapAddress], pool: 'TestPool' };
   const victim = new TestProcess('silent-element', options);
   await victim.report();
-  const session = await newUser([registrar]).openSession('TestPool');
+  const session = await newUser([registrar]).openSession('TestPool', { commits: false });
   const reply = session.request('please');
   expect(await victim.report()).toEqual({ received: 'please' });
   await startElement([registrar], { serve: echo('second') });
@@ -37,7 +37,7 @@ test('a request is answered although its element is killed before it replies', a
 test('after a time-out the session is of use, and a late reply is nobody’s', async () => {
   const registrar = await startRegistrar();
   await startElement([registrar], { serve: wait });
-  const session = await newUser([registrar]).openSession('TestPool');
+  const session = await newUser([registrar]).openSession('TestPool', { commits: false });
   await expect(session.request('300', { timeoutMs: 50 })).rejects.toMatchObject({
     code: 'timeout',
     message: expect.stringMatching(
@@ -50,7 +50,7 @@ test('after a time-out the session is of use, and a late reply is nobody’s', a
 test('a signal gives up a request that waits for its turn, and no other', async () => {
   const registrar = await startRegistrar();
   await startElement([registrar], { serve: wait });
-  const session = await newUser([registrar]).openSession('TestPool');
+  const session = await newUser([registrar]).openSession('TestPool', { commits: false });
   const first = session.request('50');
   const impatient = session.request('0', { signal: AbortSignal.timeout(5) });
   await expect(impatient).rejects.toMatchObject({ code: 'aborted' });
@@ -61,7 +61,7 @@ test('a signal gives up a request that waits for its turn, and no other', async 
 test('requests and a reply loop exclude each other, at once', async () => {
   const registrar = await startRegistrar();
   await startElement([registrar], { serve: echo('x') });
-  const session = await newUser([registrar]).openSession('TestPool');
+  const session = await newUser([registrar]).openSession('TestPool', { commits: false });
   await session.send('a');
   for await (const message of session) {
     expect(message.text()).toBe('x:a');
@@ -76,7 +76,7 @@ test('requests and a reply loop exclude each other, at once', async () => {
 test('the end of the session ends its requests', async () => {
   const registrar = await startRegistrar();
   await startElement([registrar], { serve: () => new Promise(() => undefined) });
-  const session = await newUser([registrar]).openSession('TestPool');
+  const session = await newUser([registrar]).openSession('TestPool', { commits: false });
   const requests = ['a', 'b'].map((text) => session.request(text));
   await Promise.all([
     session.close(),

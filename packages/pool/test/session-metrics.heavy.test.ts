@@ -56,7 +56,7 @@ test('each exception of serve is counted, with or without commits', async () => 
   const serve = (): Promise<void> => Promise.reject(new Error('a bug'));
   const plain = await startElement([registrar], { probes, serve, log: () => undefined });
   void newUser([registrar])
-    .openSession('TestPool')
+    .openSession('TestPool', { commits: false })
     .catch(() => undefined);
   await until(async () => expect((await valuesOf(plain))['exceptions_total']).toBeGreaterThan(0));
 });

@@ -14,7 +14,7 @@ const ignore = (): void => undefined;
 const both = ['sctp://127.0.0.1:0', 'tcp://127.0.0.1:0'];
 
 async function ask(user: PoolUser, pool: string): Promise<string> {
-  return (await (await user.openSession(pool)).request('hello')).text();
+  return (await (await user.openSession(pool, { commits: false })).request('hello')).text();
 }
 
 function poolsOf({ state }: Registrar): unknown {
@@ -154,7 +154,9 @@ test('TLS and SCTP side by side, where SCTP is named', async () => {
   // Who has TLS options does not speak to an element that is not encrypted, whatever a registrar says.
   const careful = newUser([], { tls, registrars: [encrypted] });
   expect(await careful.resolve('Open')).toHaveLength(1);
-  await until(() => expect(careful.openSession('Open', { deadlineMs: 300 })).rejects.toThrow('[no-element]'));
+  await until(() =>
+    expect(careful.openSession('Open', { commits: false, deadlineMs: 300 })).rejects.toThrow('[no-element]'),
+  );
 });
 
 const external = Object.values(networkInterfaces())

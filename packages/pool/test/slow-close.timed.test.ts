@@ -16,7 +16,7 @@ test('close outlasts closeTimeoutMs while a slow server makes progress', async (
       endReason = session.endReason;
     },
   });
-  const session = await newUser([registrar], { timing }).openSession('TestPool');
+  const session = await newUser([registrar], { timing }).openSession('TestPool', { commits: false });
   for (let count = 0; count < 2_000; count++) session.send(Buffer.alloc(1_000)).catch(() => undefined);
   expect((await session.close()).undelivered).toHaveLength(0);
   await until(() => endReason !== undefined);

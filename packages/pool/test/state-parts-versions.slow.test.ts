@@ -14,7 +14,13 @@ const immutable = new Uint8Array(1_000).fill(7);
 async function moved(versions: { user: Version; from: Version; to: Version }) {
   const options = { registrars: [(await startRegistrar({ timers: {} })).asapAddress], log: current.silent };
   const element = async (version: Version, serve: (served: ServedSession) => Promise<void>) => {
-    const started = await libraries[version].PoolElement.register({ ...options, pool: 'P', cookies, serve });
+    const started = await libraries[version].PoolElement.register({
+      ...options,
+      pool: 'P',
+      cookies,
+      commits: false,
+      serve,
+    });
     onTestFinished(() => started.abort());
     return started;
   };
@@ -26,7 +32,7 @@ async function moved(versions: { user: Version; from: Version; to: Version }) {
   });
   const user = new libraries[versions.user].PoolUser(options);
   onTestFinished(() => user.close());
-  const session = await user.openSession('P');
+  const session = await user.openSession('P', { commits: false });
   for (const count of [1, 2, 3]) await session.request(Uint8Array.of(count));
   let got = {};
   await element(versions.to, async (served) => {

@@ -18,7 +18,7 @@ async function start(deriveState?: DeriveState, cookies: ElementOptions['cookies
   const all: ServedSession[] = [];
   await startElement([registrar], { cookies, serve: (served) => void all.push(served) });
   const options = { deriveState, retryDelayMs: { min: 1, max: 1 } };
-  const session = await newUser([registrar]).openSession('TestPool', options);
+  const session = await newUser([registrar]).openSession('TestPool', { commits: false, ...options });
   await until(() => all.length === 1);
   const served = (): ServedSession => all.at(-1) ?? expect.fail();
   /** @returns the size of the cookie, once the element has all that the user says to it */

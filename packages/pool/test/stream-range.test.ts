@@ -21,7 +21,11 @@ async function openSession(options = {}) {
   });
   const log = (level: string, event: string) => level === 'warn' && warnings.push(event);
   const user = newUser([registrar], { ...sctp, log });
-  const session = await user.openSession('TestPool', { retryDelayMs: { min: 1, max: 20 }, ...options });
+  const session = await user.openSession('TestPool', {
+    commits: false,
+    retryDelayMs: { min: 1, max: 20 },
+    ...options,
+  });
   return { session, received, warnings };
 }
 

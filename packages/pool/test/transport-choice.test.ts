@@ -49,7 +49,9 @@ describe('what is chosen', () => {
   ])('%j fits nothing', async (options, text) => {
     expect(() => chooseTransport(options)).toThrow(RSerPoolError);
     await expect(Registrar.start(options)).rejects.toThrow(text);
-    await expect(PoolElement.register({ ...options, pool: 'P', serve: echo('x') })).rejects.toThrow(text);
+    await expect(
+      PoolElement.register({ ...options, pool: 'P', commits: false, serve: echo('x') }),
+    ).rejects.toThrow(text);
     expect(() => new PoolUser(options)).toThrow(text);
   });
 });
@@ -65,7 +67,9 @@ test.skipIf(kernelHasSctp)(
     const options = { transport: 'sctp-kernel' as const };
     const text = '[transport-unavailable] sctp-kernel: ';
     await expect(Registrar.start(options)).rejects.toThrow(text);
-    await expect(PoolElement.register({ ...options, pool: 'P', serve: echo('x') })).rejects.toThrow(text);
+    await expect(
+      PoolElement.register({ ...options, pool: 'P', commits: false, serve: echo('x') }),
+    ).rejects.toThrow(text);
     await expect(new PoolUser(options).resolve('P')).rejects.toThrow(text);
   },
 );

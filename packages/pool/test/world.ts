@@ -35,6 +35,7 @@ export async function startRegistrar(options: RegistrarOptions = {}): Promise<Re
 
 export type ElementOptions = Omit<PoolElementOptions, 'pool'> & { readonly pool?: string };
 
+/** A server on a free port, which the end of the test stops. Its `serve` has no commits unless the options say so. */
 export async function startElement(
   registrars: readonly Registrar[],
   options: ElementOptions,
@@ -43,6 +44,7 @@ export async function startElement(
     pool: 'TestPool',
     registrars: registrars.map(({ asapAddress }) => asapAddress),
     deregistrationTimeoutMs: 500,
+    ...(options.serve && { commits: false }),
     ...quickClient,
     ...options,
   });

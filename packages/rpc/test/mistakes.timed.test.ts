@@ -55,11 +55,11 @@ const mistakes: readonly (readonly [title: string, code: string])[] = [
   ],
   [
     'No registrar at the address: an element',
-    "await PoolElement.register({ registrars: ['127.0.0.1:1'], pool: 'Orders', serve: handle });",
+    "await PoolElement.register({ registrars: ['127.0.0.1:1'], pool: 'Orders', commits: false, serve: handle });",
   ],
   [
     "The registrar's port for other registrars",
-    "await PoolElement.register({ registrars: ['127.0.0.1:9901'], pool: 'Orders', serve: handle });",
+    "await PoolElement.register({ registrars: ['127.0.0.1:9901'], pool: 'Orders', commits: false, serve: handle });",
   ],
   [
     'TCP to a registrar that only speaks SCTP',
@@ -69,7 +69,7 @@ const mistakes: readonly (readonly [title: string, code: string])[] = [
   ['A pool that nobody serves: a resolution', "await new PoolUser({ registrars }).resolve('Odrers');"],
   [
     "A policy that differs from the pool's",
-    "await PoolElement.register({ registrars, pool: 'Orders', serve: handle, policy: { name: 'random' } });",
+    "await PoolElement.register({ registrars, pool: 'Orders', commits: false, serve: handle, policy: { name: 'random' } });",
   ],
   [
     'A load in percent',
@@ -81,28 +81,31 @@ const mistakes: readonly (readonly [title: string, code: string])[] = [
   ],
   [
     'A wrong load later: the element keeps the old one',
-    "const element = await PoolElement.register({\n  registrars,\n  pool: 'Jobs',\n  serve: handle,\n  policy: { name: 'least-used', load: 0.5 },\n});\nelement.updatePolicy({ name: 'least-used', load: NaN });",
+    "const element = await PoolElement.register({\n  registrars,\n  pool: 'Jobs',\n  commits: false, serve: handle,\n  policy: { name: 'least-used', load: 0.5 },\n});\nelement.updatePolicy({ name: 'least-used', load: NaN });",
   ],
   [
     'A web address',
-    "await PoolElement.register({ registrars: ['http://127.0.0.1:80'], pool: 'Orders', serve: handle });",
+    "await PoolElement.register({ registrars: ['http://127.0.0.1:80'], pool: 'Orders', commits: false, serve: handle });",
   ],
   [
     'A misspelt option',
-    "await PoolElement.register({ registrar: ['127.0.0.1:3863'], pool: 'Orders', serve: handle });",
+    "await PoolElement.register({ registrar: ['127.0.0.1:3863'], pool: 'Orders', commits: false, serve: handle });",
   ],
-  ['A pool without a name', "await PoolElement.register({ registrars, pool: '', serve: handle });"],
+  [
+    'A pool without a name',
+    "await PoolElement.register({ registrars, pool: '', commits: false, serve: handle });",
+  ],
   [
     'The identifier of another element',
-    "await PoolElement.register({ registrars, pool: 'Orders', elementId: 1, serve: handle });",
+    "await PoolElement.register({ registrars, pool: 'Orders', elementId: 1, commits: false, serve: handle });",
   ],
   [
     'A port that is in use',
-    "await PoolElement.register({ registrars, listen: '127.0.0.1:3863', pool: 'Orders', serve: handle });",
+    "await PoolElement.register({ registrars, listen: '127.0.0.1:3863', pool: 'Orders', commits: false, serve: handle });",
   ],
   [
     'A short cookie key',
-    "const cookies = { keys: new Map([[1, Buffer.from('secret')]]), sealingKeyId: 1 };\nawait PoolElement.register({ registrars, pool: 'Orders', serve: handle, cookies });",
+    "const cookies = { keys: new Map([[1, Buffer.from('secret')]]), sealingKeyId: 1 };\nawait PoolElement.register({ registrars, pool: 'Orders', commits: false, serve: handle, cookies });",
   ],
   ['No registrars', "await new PoolUser({ registrars: [] }).resolve('Orders');"],
   ['An IPv6 address without brackets', "await new PoolUser({ registrars: ['::1:3863'] }).resolve('Orders');"],
@@ -112,19 +115,19 @@ const mistakes: readonly (readonly [title: string, code: string])[] = [
   ],
   [
     'An object instead of bytes or text',
-    "const session = await new PoolUser({ registrars }).openSession('Orders');\nawait session.send({ order: 1 });",
+    "const session = await new PoolUser({ registrars }).openSession('Orders', { commits: false });\nawait session.send({ order: 1 });",
   ],
   [
     'An empty request',
-    "const session = await new PoolUser({ registrars }).openSession('Orders');\nawait session.request('');",
+    "const session = await new PoolUser({ registrars }).openSession('Orders', { commits: false });\nawait session.request('');",
   ],
   [
     'A closed session',
-    "const session = await new PoolUser({ registrars }).openSession('Orders');\nawait session.close();\nawait session.send('order 1');",
+    "const session = await new PoolUser({ registrars }).openSession('Orders', { commits: false });\nawait session.close();\nawait session.send('order 1');",
   ],
   [
     '`serve` throws',
-    "const serve = async (session) => {\n  for await (const message of session) throw new Error(`cannot serve ${message.text()}`);\n};\nawait PoolElement.register({ registrars, pool: 'Mail', serve });\nconst session = await new PoolUser({ registrars }).openSession('Mail');\nawait session.send('this');\nawait new Promise((resolve) => session.once('disconnect', resolve));",
+    "const serve = async (session) => {\n  for await (const message of session) throw new Error(`cannot serve ${message.text()}`);\n};\nawait PoolElement.register({ registrars, pool: 'Mail', commits: false, serve });\nconst session = await new PoolUser({ registrars }).openSession('Mail', { commits: false });\nawait session.send('this');\nawait new Promise((resolve) => session.once('disconnect', resolve));",
   ],
 ];
 

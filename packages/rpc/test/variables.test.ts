@@ -16,7 +16,7 @@ const guards = [
 ];
 const starts = [
   () => Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' }),
-  () => PoolElement.register({ pool: 'P', registrars: [], serve: () => undefined }),
+  () => PoolElement.register({ pool: 'P', registrars: [], commits: false, serve: () => undefined }),
   () => serve('P', { hello: () => 1 }, { methods: ['hello'], registrars: [] }),
   () => new PoolUser(),
   () => connect('P'),

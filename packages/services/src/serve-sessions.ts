@@ -32,6 +32,7 @@ export async function serveSessions(
     ...options,
     policy: load.policy,
     maxSessions,
+    commits: false,
     serve: async (session) => {
       load.sessionOpened();
       // The services save their state after every reply, so their sessions can move at any time.

@@ -5,7 +5,7 @@ import { clientOf, newUser, started, startRegistrar } from './world.ts';
 test('a message comes back with the same data, payload protocol identifier and stream', async () => {
   const registrar = await startRegistrar();
   await started(serveEcho(clientOf(registrar)));
-  const session = await newUser(registrar).openSession(echoPool);
+  const session = await newUser(registrar).openSession(echoPool, { commits: false });
   const replies = session[Symbol.asyncIterator]();
   const messages = [
     { data: new Uint8Array([0, 255, 7]), payloadProtocolId: 0xfffffffe, streamId: 5 },

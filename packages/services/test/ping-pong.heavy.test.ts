@@ -60,7 +60,7 @@ test('if elements end the session after three replies, others continue counting,
 test('they end it after the reply, and not at the next ping, because some clients would never repeat that', async () => {
   const registrar = await startRegistrar();
   await serve(registrar, 1, { failAfterReplies: 1 });
-  const session = await newUser(registrar).openSession(pingPongPool);
+  const session = await newUser(registrar).openSession(pingPongPool, { commits: false });
   const failover = once(session, 'failover');
   const ping = encodePingPong({ type: 'ping', messageNumber: 1n, data: new Uint8Array() });
   await session.send(ping, { payloadProtocolId: pingPongPpid });
@@ -154,7 +154,7 @@ test('the load of a least-used element is its number of sessions divided by the 
   const loads = (): readonly unknown[] =>
     registrar.state.pools.flatMap(({ elements }) => elements.map(({ policy }) => policy));
   expect(loads()).toEqual([{ name: 'least-used', load: 0 }]);
-  const session = await newUser(registrar).openSession(pingPongPool);
+  const session = await newUser(registrar).openSession(pingPongPool, { commits: false });
   await until(() => JSON.stringify(loads()).includes('"load":0.25'));
   await session.close();
   await until(() => JSON.stringify(loads()).includes('"load":0'));
@@ -193,7 +193,7 @@ test('pings that a congested element never got are answered once by the next one
 test('invalid pings are ignored, and the session continues', async () => {
   const registrar = await startRegistrar();
   await serve(registrar, 1);
-  const session = await newUser(registrar).openSession(pingPongPool);
+  const session = await newUser(registrar).openSession(pingPongPool, { commits: false });
   const ping = encodePingPong({ type: 'ping', messageNumber: 7n, data: new Uint8Array() });
   const pong = encodePingPong({ type: 'pong', messageNumber: 7n, replyNumber: 1n, data: new Uint8Array() });
   for (const data of [

@@ -13,7 +13,7 @@ test('daytime sends one line without being asked, and ends the session', async (
   const registrar = await startRegistrar();
   await started(serveDaytime(clientOf(registrar)));
   const beforeMs = Date.now();
-  const session = await newUser(registrar).openSession(daytimePool);
+  const session = await newUser(registrar).openSession(daytimePool, { commits: false });
   const left = new Promise((resolve) => session.once('disconnect', resolve));
   const { value } = await session[Symbol.asyncIterator]().next();
   const saidMs = Date.parse(value?.text() ?? '');
@@ -26,7 +26,7 @@ test('daytime sends one line without being asked, and ends the session', async (
 test('discard reads megabytes, and answers nothing', async () => {
   const registrar = await startRegistrar();
   await started(serveDiscard(clientOf(registrar)));
-  const session = await newUser(registrar).openSession(discardPool);
+  const session = await newUser(registrar).openSession(discardPool, { commits: false });
   for (let sent = 0; sent < 50; sent++) await session.send(new Uint8Array(60_000));
   await session.close();
   expect((await session[Symbol.asyncIterator]().next()).done).toBe(true);
@@ -39,7 +39,7 @@ test('chargen sends the same 1,024 characters again and again, and the next elem
     if (/warn|error/.test(level)) warnings.push(event);
   };
   const first = await started(serveCharGen({ ...clientOf(registrar), log }));
-  const session = await newUser(registrar).openSession(charGenPool);
+  const session = await newUser(registrar).openSession(charGenPool, { commits: false });
   const second = await started(serveCharGen({ ...clientOf(registrar), log }));
   await session.send('ignored');
   const drained = first.drain(20_000);

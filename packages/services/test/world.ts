@@ -27,7 +27,7 @@ export async function started(element: Promise<PoolElement>): Promise<PoolElemen
 }
 
 export function startElement(options: PoolElementOptions): Promise<PoolElement> {
-  return started(PoolElement.register(options));
+  return started(PoolElement.register({ commits: false, ...options }));
 }
 
 export function newUser(registrar: Registrar): PoolUser {

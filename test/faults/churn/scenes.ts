@@ -134,6 +134,7 @@ export const scenes: Readonly<Record<string, Scene>> = {
       await join(wave, ({ name }) =>
         PoolElement.register({
           ...member,
+          commits: false,
           async serve(session) {
             for await (const message of session) if (message.text() === 'who') await session.send(name);
           },
@@ -188,7 +189,7 @@ export const scenes: Readonly<Record<string, Scene>> = {
       await wave.each(async ({ name, crashes }, signal) => {
         const user = new PoolUser({ ...quiet, subscribe: true });
         await wave.stayAfter(user, async () => {
-          const session = await user.openSession('echo');
+          const session = await user.openSession('echo', { commits: false });
           assert.equal((await session.request(name, { signal })).text(), name);
           if (crashes) session.abort();
         });

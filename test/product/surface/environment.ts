@@ -32,7 +32,12 @@ export async function environmentSurface(root: string): Promise<Entry[]> {
   try {
     const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
     const registrars = [registrar.asapAddress];
-    const element = await PoolElement.register({ pool: 'Pool', registrars, serve: () => undefined });
+    const element = await PoolElement.register({
+      pool: 'Pool',
+      registrars,
+      commits: false,
+      serve: () => undefined,
+    });
     ours['RSERPOOL_REGISTRAR'] = registrar.asapAddress;
     await new PoolUser({}).close();
     await element.deregister();

@@ -36,11 +36,11 @@ export async function runProgram(program: Program, setting: Setting): Promise<st
   });
   const network = { ...common, registrars: [registrar.asapAddress] };
   const { processingTimeoutMs }: Ending = endings[program.ending];
-  const options = { ...network, pool: 'rows', timeoutMs: 90_000, serve: run.serve };
+  const options = { ...network, pool: 'rows', timeoutMs: 90_000, commits: false, serve: run.serve };
   await using first = await setting.server.PoolElement.register({ ...options, processingTimeoutMs });
   await using user = new setting.client.PoolUser(network);
   const { resend }: ClientKind = clients[program.client];
-  const client = await user.openSession('rows', { resend, timeoutMs: 90_000 });
+  const client = await user.openSession('rows', { commits: false, resend, timeoutMs: 90_000 });
   const second = await setting.server.PoolElement.register(options);
   try {
     return await run.play(client, first);

@@ -44,6 +44,7 @@ export const terminalCommand = defineCommand({
     const reporter = reportUserStatus(user, PayloadProtocol.unspecified, settings, log);
     try {
       const session = await user.openSession(settings.pool, {
+        commits: false,
         ...patience(settings),
         resend: true,
         signal,

@@ -95,7 +95,7 @@ export class ElementSession {
     const { pool, signal } = options;
     const session = await user.newSession(
       pool,
-      { silenceTimeoutMs: maxKeepMs, deadlineMs, signal },
+      { commits: false, silenceTimeoutMs: maxKeepMs, deadlineMs, signal },
       { first: element },
     );
     return new ElementSession(session, element, run, options);

@@ -65,6 +65,7 @@ export async function serveScripting({
     timing: { ...timingThatKeeps(maxKeepMs), ...options.timing },
     cookies: 'plain', // jobs have no state
     healthy: () => hasScratch() && (options.healthy?.() ?? true),
+    commits: false,
     serve: async (session) => new JobSession(session, await workshop).run(),
   });
   const workshop: Promise<JobWorkshop> = registered.then((element) => {

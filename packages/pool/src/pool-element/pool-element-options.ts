@@ -43,7 +43,7 @@ export interface AdvertisedAddresses {
   readonly registrars?: string | undefined;
 }
 
-/** Options of a pool element. Only `pool`, and either `serve` or `service`, are required. */
+/** Options of a pool element. It needs `pool`, and either `serve` with `commits`, or `service`. */
 export interface PoolElementOptions
   extends
     OrUndefined<ClientOptions>,
@@ -128,7 +128,8 @@ export interface PoolElementOptions
   readonly serve?: ((session: ServedSession) => void | Promise<void>) | undefined;
   /**
    * The function `serve` confirms each message with `session.commit`, so that a session's state includes every message once, through any
-   * failover. Clients need the same option; others are rejected. Default: false.
+   * failover. False is the session of RFC 5352 and RSPLIB, in which a failover can lose or repeat messages; its clients need
+   * `commits: false` too. Default: none, so a server with `serve` must set it.
    */
   readonly commits?: boolean | undefined;
   /**
@@ -283,6 +284,19 @@ export function checkServing(options: PoolElementOptions): void {
       `nothing, since 'service' names a server that runs separately (remove one of the two options)`,
       options[useless],
     );
+}
+
+/**
+ * The option has no default. With true, a `serve` that never commits would get each message again and again; with false, a failover could
+ * lose messages.
+ * @throws RSerPoolError invalid-argument
+ */
+export function checkCommitsAreStated({ serve, commits }: PoolElementOptions): void {
+  if (serve === undefined || commits !== undefined) return;
+  throw new RSerPoolError(
+    ErrorCode.invalidArgument,
+    "commits: a server with 'serve' must set this option. Set 'commits: true' if 'serve' passes each message to session.commit, so that no failover loses or repeats one. Otherwise set 'commits: false', here and in the clients' openSession",
+  );
 }
 
 /** @throws RSerPoolError invalid-argument if the options name two policies */

@@ -37,6 +37,7 @@ import { openProbes } from '../http/probe-endpoint.ts';
 import { fromWirePolicy, isSamePolicy, policy as policyCheck } from '../options/policy.ts';
 import type { PoolElementEvents } from './pool-element-events.ts';
 import {
+  checkCommitsAreStated,
   checkPolicyOptions,
   checkServing,
   defaultMaxSessions,
@@ -190,6 +191,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     const options = withClientEnvironment(checked, elementVariables);
     const { service, listen, asapListen, asapIn = 'main' } = options;
     checkServing(options);
+    if (layer === plainSessions) checkCommitsAreStated(options);
     checkPolicyOptions(options);
     const updates = options.policyModule && new PolicyUpdates(options.policyModule, options, layer);
     const network = await Network.open(options, {

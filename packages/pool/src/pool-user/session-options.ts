@@ -34,7 +34,8 @@ export interface SessionOptions extends OrUndefined<
 > {
   /**
    * Keeps each message until a server has committed it, and resends it after a failover. So the session's state includes every message once,
-   * in order, or `close()` lists it as undelivered. The pool's servers need the same option. Default: false.
+   * in order, or `close()` lists it as undelivered. The pool's servers need `commits: true`. False is the session of RFC 5352, for
+   * RSPLIB's services and for several SCTP streams; a failover can then lose or repeat messages. Default: true.
    */
   readonly commits?: boolean | undefined;
   /**
@@ -103,11 +104,19 @@ export function checkCommitOptions({
   from,
   resend,
 }: SessionOptions): void {
-  if (commits !== true) {
+  if (commits === false) {
     if (from !== undefined)
-      throw wrongArgument('from', 'nothing, since only a session with commits has tokens', from);
+      throw wrongArgument(
+        'from',
+        "nothing, since only a session with commits has tokens (remove 'commits: false')",
+        from,
+      );
     if (commitTimeoutMs === undefined) return;
-    throw wrongArgument('commitTimeoutMs', "nothing, unless you also set 'commits: true'", commitTimeoutMs);
+    throw wrongArgument(
+      'commitTimeoutMs',
+      "nothing, since the session has 'commits: false' (remove one of the two options)",
+      commitTimeoutMs,
+    );
   }
   if (deriveState !== undefined)
     throw wrongArgument(
@@ -118,7 +127,7 @@ export function checkCommitOptions({
   if (resend === false)
     throw wrongArgument(
       'resend',
-      "nothing, since 'commits' always resends uncommitted messages (remove one of the two options)",
+      "nothing, since a session with commits always resends uncommitted messages (remove 'resend', or set 'commits: false' if the servers have no commits)",
       resend,
     );
 }

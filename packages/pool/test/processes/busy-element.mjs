@@ -5,6 +5,7 @@ import { PoolElement } from '@rserpool/pool';
 
 const element = await PoolElement.register({
   ...JSON.parse(process.argv[2] ?? '{}'),
+  commits: false,
   serve: async (session) => {
     for await (const message of session) await session.send(message.data);
   },

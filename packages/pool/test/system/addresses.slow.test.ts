@@ -125,7 +125,7 @@ test.skipIf(lacks(whyNoNetworks()))(
     const [here, there] = [lan.machine(1), lan.machine(2)];
     const library = new URL('../../dist/index.js', import.meta.url);
     const program = `import('${library.href}').then(async ({ PoolElement, silent }) => {
-      const element = await PoolElement.register({ pool: 'P', announce: true, serve() {}, timeoutMs: 30000, log: silent });
+      const element = await PoolElement.register({ pool: 'P', announce: true, commits: false, serve() {}, timeoutMs: 30000, log: silent });
       console.log(element.address);
       await element.deregister();
     })`;

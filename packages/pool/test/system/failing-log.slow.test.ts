@@ -86,11 +86,11 @@ describe.skipIf(lacks(missingLinux('/dev/full'))).each(nodes)('%s', (node) => {
       const log = () => failure?.();
       const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', log });
       const options = { registrars: [registrar.asapAddress], log };
-      await PoolElement.register({ ...options, pool: 'P', asapIn: '${asapIn}', async serve(session) {
+      await PoolElement.register({ ...options, pool: 'P', asapIn: '${asapIn}', commits: false, async serve(session) {
         for await (const message of session) await session.send(JSON.parse(message.text()));
       } });
       const user = new PoolUser(options);
-      const ask = async (text) => (await user.openSession('P', { maxDeliveryAttempts: 1 })).request(text);
+      const ask = async (text) => (await user.openSession('P', { commits: false, maxDeliveryAttempts: 1 })).request(text);
       await ask('"first"');
       for (failure of [() => { throw new Error('thrown'); }, () => Promise.reject(new Error('rejected'))]) {
         await ask('{').catch(() => undefined);

@@ -46,8 +46,8 @@ const changes: Record<string, { before(machine: Machine): void; change(machine: 
 const client = `import { setTimeout as sleep } from 'node:timers/promises';
   import { PoolUser } from '${new URL('../../dist/index.js', import.meta.url).href}';
   const user = new PoolUser({ announce: {} });
-  await user.openSession('Echo', { timeoutMs: 500 }).catch(() => console.log('started'));
-  while (!(await user.openSession('Echo').catch(() => sleep(100)))); // the pool is unknown until its server has joined
+  await user.openSession('Echo', { commits: false, timeoutMs: 500 }).catch(() => console.log('started'));
+  while (!(await user.openSession('Echo', { commits: false }).catch(() => sleep(100)))); // the pool is unknown until its server has joined
   console.log('served');`;
 
 describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'prlimit')))('a running process', () => {

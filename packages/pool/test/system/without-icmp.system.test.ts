@@ -8,9 +8,9 @@ const start = `import { PoolElement, PoolUser, Registrar } from '${new URL('../.
   const options = { registrars: ['10.9.0.1'], timing: { heartbeatIntervalMs: 300_000, heartbeatTimeoutMs: 900_000 } };`;
 const server = `const serve = async (session) => { for await (const message of session); };
   await Registrar.start({ asap: '10.9.0.1' });
-  await PoolElement.register({ ...options, pool: 'Pool', serve, timeoutMs: 300_000 });
+  await PoolElement.register({ ...options, pool: 'Pool', commits: false, serve, timeoutMs: 300_000 });
   console.log('serving');`;
-const client = `const session = await new PoolUser(options).openSession('Pool', { timeoutMs: 300_000 });
+const client = `const session = await new PoolUser(options).openSession('Pool', { commits: false, timeoutMs: 300_000 });
   session.on('disconnect', ({ reason }) => console.log(reason));`;
 
 test.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'ss')))(

@@ -40,7 +40,7 @@ test('with the printed options, a call runs once, and its server stays registere
 test("a message session needs only the printed 'timing'", async () => {
   const { network } = await poolOf(allowedBlockMs);
   await using user = new PoolUser({ ...network, timing: remedy.timing });
-  const session = await user.openSession('messages');
+  const session = await user.openSession('messages', { commits: false });
   const failovers: unknown[] = [];
   session.on('failover', (event) => failovers.push(event));
   const reply = await session.request('report', { timeoutMs: remedy.timeoutMs });

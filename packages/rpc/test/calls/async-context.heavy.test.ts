@@ -342,6 +342,7 @@ test('each session of the message API has its own context at both ends', async (
   poolUser.on('event', () => audit.check('event of the pool user', 'startup'));
   const sessions = await audit.asEachUser(async (user) => {
     const session = await poolUser.openSession('TestPool', {
+      commits: false,
       timeoutMs: Infinity,
       deriveState: (reply) => {
         audit.check('deriveState', reply.text());

@@ -67,11 +67,11 @@ test('sessions follow the reports, and are counted where they continue after a d
   await startElement([registrar], { ...server, elementId: 2, capacity: 5, maxSessions: 8 });
   expect(reportsAt(registrar).map(String)).toEqual(['0,2,9', '0,5,8']);
   const user = newUser([registrar]);
-  await user.openSession('TestPool');
+  await user.openSession('TestPool', { commits: false });
   await untilSessions(registrar, 0, 1);
-  await user.openSession('TestPool');
+  await user.openSession('TestPool', { commits: false });
   await untilSessions(registrar, 0, 2);
-  const third = await user.openSession('TestPool');
+  const third = await user.openSession('TestPool', { commits: false });
   await untilSessions(registrar, 1, 2);
   await slow.drain(200);
   await untilSessions(registrar, 3);
@@ -195,10 +195,10 @@ test('a later report that fails is logged, and the session goes on', async () =>
   };
   await startElement([registrar], { ...server, policyModule, log });
   const user = newUser([registrar]);
-  expect(await ask(await user.openSession('TestPool'), 'x')).toBe('a:x');
+  expect(await ask(await user.openSession('TestPool', { commits: false }), 'x')).toBe('a:x');
   expect(log.mock.calls.map(([, , fields]) => fields?.['text'])).toContain('shortest-delay, report(): slip');
   await untilSessions(registrar, 0);
-  await user.openSession('TestPool');
+  await user.openSession('TestPool', { commits: false });
   await untilSessions(registrar, 2);
 });
 
@@ -207,7 +207,7 @@ test('a server returns with its last report after its registrar has once started
   const options = { asap: `127.0.0.1:${port}`, log: silent };
   const first = await startRegistrar({ ...options, policies });
   const element = await startElement([first], { ...server, log: silent });
-  await newUser([first], { log: silent }).openSession('TestPool');
+  await newUser([first], { log: silent }).openSession('TestPool', { commits: false });
   await untilSessions(first, 1);
   await first.stop();
   const forgetful = await startRegistrar(options);

@@ -75,7 +75,7 @@ async function expectNoLeak(
 /** Options are checked before the signal, so nothing connects. */
 const offline = { registrars: [], signal: AbortSignal.abort() };
 const served = { ...offline, methods: ['add'], signals: false } as const;
-const element = { ...offline, pool: 'carts', serve: () => undefined };
+const element = { ...offline, pool: 'carts', commits: false, serve: () => undefined };
 const startRegistrar = (options: object): Promise<Registrar> =>
   Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', ...options });
 

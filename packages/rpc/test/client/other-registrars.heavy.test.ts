@@ -15,7 +15,9 @@ test('sessions, calls, resolve and watch find servers that only another registra
   const result = calls.one();
   const watch = user.watch('TestPool');
   expect((await watch.next()).value).toEqual([]);
-  await expect(user.openSession('TestPool')).rejects.toMatchObject({ code: 'unknown-pool' });
+  await expect(user.openSession('TestPool', { commits: false })).rejects.toMatchObject({
+    code: 'unknown-pool',
+  });
 
   const other = await startRegistrar({ asap: laterAddress });
   const element = await startElement([other], { serve: echo('far') });
@@ -28,7 +30,9 @@ test('sessions, calls, resolve and watch find servers that only another registra
   expect(await result).toBe(1);
   expect((await watch.next()).value).toMatchObject([{ elementId: element.id }]);
   await until(async () => expect(await user.resolve('TestPool')).toMatchObject([{ elementId: element.id }]));
-  expect(await ask(await user.openSession('TestPool', { waitForPool: true }), 'hello')).toBe('far:hello');
+  expect(await ask(await user.openSession('TestPool', { commits: false, waitForPool: true }), 'hello')).toBe(
+    'far:hello',
+  );
 
   await element.deregister();
   expect((await watch.next()).value).toEqual([]);
@@ -73,10 +77,12 @@ test('a server that drains is no last resort for a client that still has a sessi
   const registrar = await startRegistrar();
   const element = await startElement([registrar], { serve: echo('old') });
   const user = newUser([registrar], { log: silent });
-  const session = await user.openSession('TestPool');
+  const session = await user.openSession('TestPool', { commits: false });
   expect(await ask(session, 'a')).toBe('old:a');
   void element.drain(600_000);
   await until(() => expect(user.resolve('TestPool')).rejects.toMatchObject({ code: 'unknown-pool' }));
-  await expect(user.openSession('TestPool')).rejects.toMatchObject({ code: 'unknown-pool' });
+  await expect(user.openSession('TestPool', { commits: false })).rejects.toMatchObject({
+    code: 'unknown-pool',
+  });
   expect(await ask(session, 'b')).toBe('old:b');
 });

@@ -35,10 +35,10 @@ test('calls, sessions and watch keep their servers when a registrar returns with
   const second = await startRegistrar({ asap: first.asapAddress });
   await until(() => second.state.statistics.resolutions >= 3);
   expect([await calls.one(), await calls.one()]).toEqual([1, 1]);
-  expect(await ask(await user.openSession('TestPool'), 'hello')).toBe('old:hello');
+  expect(await ask(await user.openSession('TestPool', { commits: false }), 'hello')).toBe('old:hello');
 
   const newcomer = await startElement([second], { serve: echo('new') });
   await until(() => seen.length > 1);
   expect(seen).toEqual([[element.id], [element.id, newcomer.id].sort((one, other) => one - other)]);
-  expect(await ask(await user.openSession('TestPool'), 'hello')).toBe('new:hello');
+  expect(await ask(await user.openSession('TestPool', { commits: false }), 'hello')).toBe('new:hello');
 });

@@ -13,6 +13,7 @@ await serve('reports', { render }, { ...options, methods: ['render'] });
 await PoolElement.register({
   ...options,
   pool: 'messages',
+  commits: false,
   async serve(session) {
     for await (const message of session) {
       block();

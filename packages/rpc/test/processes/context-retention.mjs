@@ -68,13 +68,16 @@ await page.add();
 await PoolElement.register({
   ...network,
   pool: 'echo',
+  commits: false,
   async serve(served) {
     for await (const { data } of served) await request('reply', () => served.send(data));
   },
 });
 const user = new PoolUser(network);
-await request('first session', async () => (await user.openSession('echo', { timeoutMs: 60_000 })).close());
-const shared = await user.openSession('echo', { timeoutMs: 60_000 });
+await request('first session', async () =>
+  (await user.openSession('echo', { commits: false, timeoutMs: 60_000 })).close(),
+);
+const shared = await user.openSession('echo', { commits: false, timeoutMs: 60_000 });
 await request('request on a shared session', () => shared.request('hello'));
 
 const retained = () => requests.flatMap((reference) => reference.deref()?.name ?? []);

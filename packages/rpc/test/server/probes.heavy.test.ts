@@ -144,7 +144,14 @@ test('a port in use is an error for the option, and a warning for the variable',
 
 test('a server that cannot start closes its port', async () => {
   const probes = await freeAddress();
-  const options = { ...element, pool: 'a', probes, registrars: [await freeAddress()], timeoutMs: 1 };
+  const options = {
+    ...element,
+    commits: false,
+    pool: 'a',
+    probes,
+    registrars: [await freeAddress()],
+    timeoutMs: 1,
+  };
   await expect(PoolElement.register(options)).rejects.toMatchObject({ code: 'no-registrar' });
   expect(await get(probes, '/healthz')).toBe('closed');
 });

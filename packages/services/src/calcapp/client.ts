@@ -67,7 +67,12 @@ async function calculate(host: Host, job: QueuedJob, options: CalcAppUserOptions
   const timeouts = { requestTimeoutMs: keepAliveMs, keepAliveMs, keepAliveTimeoutMs: keepAliveMs };
   const beganAtMs = host.nowMs();
   // An unknown pool is a mistake at the first job. Later it means that all elements are restarting.
-  const session = await user.openSession(pool, { timeoutMs: deadlineMs, waitForPool: job.jobId > 1, signal });
+  const session = await user.openSession(pool, {
+    commits: false,
+    timeoutMs: deadlineMs,
+    waitForPool: job.jobId > 1,
+    signal,
+  });
   const elementIds: number[] = [];
   let acceptedAtMs = 0;
   await new Promise<void>((resolve, reject) => {

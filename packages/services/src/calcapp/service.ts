@@ -41,6 +41,7 @@ export async function serveCalcApp(options: CalcAppServiceOptions = {}): Promise
     ...others,
     pool,
     policy: load.policy,
+    commits: false,
     serve: (session) => serveJob(session, shared, host),
   });
   load.reportTo(element);

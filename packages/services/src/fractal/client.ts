@@ -40,7 +40,11 @@ export async function computeFractal(
   options: FractalClientOptions = {},
 ): Promise<FractalPicture> {
   const { pool = fractalPool, onSession, onPoints, ...sessionOptions } = options;
-  const session = await user.openSession(pool, { silenceTimeoutMs: 5_000, ...sessionOptions });
+  const session = await user.openSession(pool, {
+    commits: false,
+    silenceTimeoutMs: 5_000,
+    ...sessionOptions,
+  });
   session.warnsOfDoubt = false;
   const picture = new FractalPicture(parameters);
   const request = encodeFractal({ type: 'parameter', ...parameters });

@@ -95,6 +95,7 @@ export class PingPongClient extends EventEmitter<PingPongClientEvents> {
     // The signal only serves `stop`, and must not make the client wait for ever.
     const patience = session?.deadlineMs === undefined ? { timeoutMs: 5_000, waitForPool: false } : {};
     return user.openSession(pool, {
+      commits: false,
       ...patience,
       ...session,
       silenceTimeoutMs,

@@ -34,6 +34,7 @@ const roles: Record<string, () => unknown> = {
     PoolElement.register({
       pool: 'echo',
       timeoutMs: Infinity,
+      commits: false,
       async serve(session) {
         for await (const message of session) await session.send(message.data);
       },
@@ -47,7 +48,7 @@ const roles: Record<string, () => unknown> = {
   user() {
     const user = new PoolUser();
     answerRequests(async () => {
-      await using session = await user.openSession('churn', { signal, timeoutMs: 5_000 });
+      await using session = await user.openSession('churn', { commits: false, signal, timeoutMs: 5_000 });
       return (await session.request('who', { signal })).text();
     });
   },

@@ -18,6 +18,7 @@ const starts: Record<Kind, (options: ReturnType<typeof networkOf> & typeof commo
       ...options,
       pool: 'sessions',
       listen,
+      commits: false,
       serve: async (session) => {
         for await (const message of session) await session.send(message.text().replace('?', name));
       },

@@ -28,6 +28,7 @@ export function startMessageServer(
 ): Promise<PoolElement> {
   return joinPool(job, {
     ...options,
+    commits: false,
     async serve(session) {
       for await (const message of session) await session.send(`${job.id} got ${message.text()}`);
     },
@@ -60,7 +61,7 @@ export async function withUser<T>(job: Job, use: (user: PoolUser) => Promise<T>)
 /** Sends one message in a new session, and returns the reply. */
 export function request(job: Job, text: string, signal: AbortSignal): Promise<string> {
   return withUser(job, async (user) => {
-    const session = await user.openSession(pool, { signal, maxDeliveryAttempts: 1 });
+    const session = await user.openSession(pool, { commits: false, signal, maxDeliveryAttempts: 1 });
     return (await session.request(text, { signal })).text();
   });
 }

@@ -34,6 +34,7 @@ const roles: Record<string, () => Promise<unknown> | undefined> = {
     PoolElement.register({
       ...waitsForRegistrar,
       pool,
+      commits: false,
       async serve(session) {
         for await (const message of session) {
           if (message.text().startsWith('fail')) throw new Error(message.text());
@@ -51,7 +52,7 @@ const roles: Record<string, () => Promise<unknown> | undefined> = {
   user() {
     const user = new PoolUser();
     answerRequests(async () => {
-      const session = await user.openSession(pool);
+      const session = await user.openSession(pool, { commits: false });
       try {
         return (await session.request('hello')).text();
       } finally {

@@ -45,7 +45,7 @@ function print(operation: Operation): void {
 }
 
 async function openMessages(user: PoolUser): Promise<Session> {
-  const session = await user.openSession('messages');
+  const session = await user.openSession('messages', { commits: false });
   return {
     add: async (update) => JSON.parse((await session.request(String(update))).text()) as Reply,
     close: () => session.close(),

@@ -34,7 +34,7 @@ export const echo = { add: (update: number): Reply => ({ server, updates: [updat
 // Only the wait for the first registration is longer than its default, because many processes start at once.
 const common = { policy, timeoutMs: 60_000 };
 await Promise.all([
-  PoolElement.register({ ...common, pool: 'messages', serve: serveMessages }),
+  PoolElement.register({ ...common, pool: 'messages', commits: false, serve: serveMessages }),
   serve('ledgers', Ledger, { ...common, methods: ['add'] }),
   serve('echoes', echo, { ...common, methods: ['add'] }),
 ]);

@@ -43,7 +43,7 @@ after(killPrograms);
 it("our pool user resolves a pool handle with rspregistrar, and gets an echo from RSPLIB's element", async () => {
   const user = new PoolUser(ours);
   await until(() => user.resolve('EchoPool').then((elements) => elements.length > 0, isUnknown));
-  const session = await user.openSession('EchoPool');
+  const session = await user.openSession('EchoPool', { commits: false });
   equal((await session.request('hello over kernel SCTP')).text(), 'hello over kernel SCTP');
   await session.close();
   await user.close();

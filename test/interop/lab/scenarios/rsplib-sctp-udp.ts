@@ -68,7 +68,7 @@ it("our pool user resolves a pool handle with rspregistrar, and gets an echo fro
     const elements = await user.resolve('EchoPool').catch(() => []);
     return elements.length > 0;
   });
-  const session = await user.openSession('EchoPool');
+  const session = await user.openSession('EchoPool', { commits: false });
   equal((await session.request('hello over UDP')).text(), 'hello over UDP');
   await session.close();
 });

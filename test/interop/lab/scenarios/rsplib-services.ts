@@ -72,7 +72,7 @@ it('rspterminal has a session with our discard element, and gets no answer', asy
 it("our user gets the time from RSPLIB's daytime element", async () => {
   theirs('rspserver', '-daytime');
   await untilListed('DaytimePool', 1);
-  const session = await user.openSession('DaytimePool');
+  const session = await user.openSession('DaytimePool', { commits: false });
   const { value } = await session[Symbol.asyncIterator]().next();
   session.abort();
   match(value?.text() ?? '', new RegExp(`^${daytime.source}\n$`));
@@ -81,7 +81,7 @@ it("our user gets the time from RSPLIB's daytime element", async () => {
 it("RSPLIB's discard element reads what our user sends", async () => {
   const element = theirs('rspserver', '-discard');
   await untilListed('DiscardPool', 1);
-  const session = await user.openSession('DiscardPool');
+  const session = await user.openSession('DiscardPool', { commits: false });
   await session.send('hello');
   await session.close();
   element.stop('SIGINT'); // so that it flushes its output

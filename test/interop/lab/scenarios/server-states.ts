@@ -51,7 +51,13 @@ it('sick and drained servers leave its table, and one that recovers is back', as
     [ours, drained],
     [theirs, drained],
   ] as const) {
-    const place = { pool: 'Pool', registrars: [home], listen: `sctp://${host}:0`, serve: () => undefined };
+    const place = {
+      pool: 'Pool',
+      registrars: [home],
+      listen: `sctp://${host}:0`,
+      commits: false,
+      serve: () => undefined,
+    };
     const elementId = elements.length + 1;
     elements.push(await PoolElement.register({ ...common, ...place, ...options, elementId }));
   }

@@ -46,6 +46,7 @@ const starts: Record<typeof service, () => Promise<unknown>> = {
   messages: () =>
     PoolElement.register({
       ...options,
+      commits: false,
       serve: async (session) => {
         for await (const message of session) await session.send(answer(message.text()));
       },
