@@ -93,6 +93,7 @@ export type {
   StateRefusal,
   Timer,
 } from '@rserpool/pool-engine';
+export type { SessionSource } from './pool-user/token-source.ts';
 export type { ElementStatus, PolicyModule } from './policies/policy-module.ts';
 export type { TlsTransportOptions, TransportTiming } from '@rserpool/transport';
 export type {

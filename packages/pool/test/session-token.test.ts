@@ -4,9 +4,11 @@ import { maxCookieBytes } from '@rserpool/pool-engine';
 import { poolHandle, textBytes } from '@rserpool/wire';
 import { expect, test } from 'vitest';
 import { decodeToken, encodeToken, maxPositionLength } from '../src/pool-user/session-token.ts';
+import { sourceDigestAt } from '../src/pool-user/token-source.ts';
 
 const rows = poolHandle('rows');
 const example = 'c1.vFHp5l154ck.NDAw.dG90YWw9Nw.AZqYOrhIFOK';
+const boundExample = 'c2.vFHp5l154ck.NDAw.dG90YWw9Nw.msyMokjjI3l.UbIn7A3W18t';
 
 // Applications have stored such tokens. Never change or remove a row.
 test.each([
@@ -20,10 +22,20 @@ test.each([
   expect(encodeToken({ cookie, position }, poolHandle(pool))).toBe(token);
 });
 
-test("the format's page shows a true token", () => {
+test('a token of version 2 opens', () => {
+  const content = {
+    cookie: textBytes('total=7'),
+    position: 400,
+    sourceDigest: sourceDigestAt(400, 'export-1'),
+  };
+  expect(decodeToken(boundExample, rows)).toEqual(content);
+  expect(encodeToken(content, rows)).toBe(boundExample);
+});
+
+test.each([example, boundExample])("the format's page shows the true token %s", (token) => {
   expect(
     readFileSync(new URL('../../../docs/reference/formats/session-tokens.md', import.meta.url), 'utf8'),
-  ).toContain(example);
+  ).toContain(token);
 });
 
 test.each(['', '7', '-', '\ud800', 1e21, Number.MAX_SAFE_INTEGER])(
@@ -34,9 +46,13 @@ test.each(['', '7', '-', '\ud800', 1e21, Number.MAX_SAFE_INTEGER])(
 );
 
 test('the largest token opens', () => {
-  const saved = { cookie: new Uint8Array(maxCookieBytes), position: '\0'.repeat(maxPositionLength) };
+  const saved = {
+    cookie: new Uint8Array(maxCookieBytes),
+    position: '\0'.repeat(maxPositionLength),
+    sourceDigest: sourceDigestAt(0, 'export-1'),
+  };
   const token = encodeToken(saved, rows);
-  expect(token).toHaveLength(120_165);
+  expect(token).toHaveLength(120_177);
   expect(decodeToken(token, rows)).toEqual(saved);
 });
 
@@ -47,14 +63,17 @@ test.each([`${example}\n`, `${example}\r\n`, `\uFEFF${example}`])(
   },
 );
 
-test('every changed, missing or cut off character is noticed', () => {
-  for (let at = 0; at < example.length; at++) {
-    const [before, after] = [example.slice(0, at), example.slice(at + 1)];
-    const changed = ['A', 'B', '.', '-', ' '].map((character) => before + character + after);
-    for (const token of [before, before + after, ...changed].filter((each) => each !== example))
-      expect(() => decodeToken(token, rows), token).toThrow('[state-refused]');
-  }
-});
+test.each([example, boundExample])(
+  'every changed, missing or cut off character of %s is noticed',
+  (intact) => {
+    for (let at = 0; at < intact.length; at++) {
+      const [before, after] = [intact.slice(0, at), intact.slice(at + 1)];
+      const changed = ['A', 'B', '.', '-', ' '].map((character) => before + character + after);
+      for (const token of [before, before + after, ...changed].filter((each) => each !== intact))
+        expect(() => decodeToken(token, rows), token).toThrow('[state-refused]');
+    }
+  },
+);
 
 function withChecksum(position: string, cookie: string): string {
   const content = `c1.vFHp5l154ck.${Buffer.from(position).toString('base64url')}.${cookie}`;
@@ -65,7 +84,7 @@ test.each([
   ['is empty', ' \n', /is empty/],
   ['is of another pool', 'c1.tlrQ6fak6C9.Imdyw7bDn2UuMVxuIg.-.T0mIwjYNIIR', /another pool/],
   ['is of RPC', 's3.xQECAAAA', /RPC/],
-  ['has a later version', example.replace('c1', 'c2'), /newer release/],
+  ['has a later version', example.replace('c1', 'c3'), /newer release/],
   ['is stored twice', example + example, /damaged/],
   ['is a stored undefined', 'undefined', /damaged/],
   ['is too long', 'c1.'.padEnd(131_073, 'A'), /131073 characters/],

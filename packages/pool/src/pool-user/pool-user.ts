@@ -44,6 +44,7 @@ import { RegistrarAttempts } from '../network/registrar-attempts.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { Session } from './session.ts';
 import { decodeToken } from './session-token.ts';
+import { checkSource } from './token-source.ts';
 import { checkCommitOptions, sessionChecks } from './session-options.ts';
 import type { SessionOptions } from './session-options.ts';
 import { chooseTransport } from '../network/transport-choice.ts';
@@ -290,6 +291,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
     } = checkOptions('openSession', options, sessionChecks);
     checkCommitOptions(options);
     const saved = from === undefined ? undefined : decodeToken(from, poolHandle(pool));
+    if (saved !== undefined) checkSource(saved, behaviour.source);
     const { network } = await this.#start();
     const what = `pool '${pool}'`;
     const unknown = deferred<never>();

@@ -16,6 +16,8 @@ import {
 } from '../options/check-options.ts';
 import type { Checks, OrUndefined } from '../options/check-options.ts';
 import { maxPositionLength } from './session-token.ts';
+import { sourceCheck } from './token-source.ts';
+import type { SessionSource } from './token-source.ts';
 
 /** How a session behaves; every time in milliseconds. */
 export interface SessionOptions extends OrUndefined<
@@ -45,10 +47,16 @@ export interface SessionOptions extends OrUndefined<
   readonly commitTimeoutMs?: number | undefined;
   /**
    * With `commits`: continues the session of this token, from `session.save()`. The servers need the option `resumable`. The session opens
-   * only when one of them has accepted its state. Opening fails with `state-refused`: at once if the token is empty, damaged or of another
-   * pool, and after `timeoutMs` if servers refuse its state. Default: a new session.
+   * only when one of them has accepted its state. Opening fails with `state-refused`: at once if the token is empty, damaged, or of another
+   * pool or `source`, and after `timeoutMs` if servers refuse its state. Default: a new session.
    */
   readonly from?: string | undefined;
+  /**
+   * With `commits`: binds the session's tokens to what it sends, such as a hash of the file. `from` then accepts only a token that was saved
+   * with the same `source`, so that a position is never applied to another file. For a file that grows, pass a function that gets a
+   * position, and returns a hash of the part before it; `save` and `from` call it. Default: none, and `from` accepts only tokens without one.
+   */
+  readonly source?: SessionSource | undefined;
   /**
    * Opening the session fails if no server is connected after this time. Default: `deadlineMs` if that is set, no limit if `signal` is set,
    * and else 5,000.
@@ -87,6 +95,7 @@ export const sessionChecks: Checks<SessionOptions> = {
     'a string from session.save(), or undefined for a new session',
     (value) => typeof value === 'string',
   ),
+  source: sourceCheck,
   commitTimeoutMs: number(1, ' of milliseconds'),
   maxDeliveryAttempts: number(1),
   timeoutMs: milliseconds,
@@ -96,6 +105,8 @@ export const sessionChecks: Checks<SessionOptions> = {
   signal: abortSignal,
 };
 
+const noTokensText = "nothing, since only a session with commits has tokens (remove 'commits: false')";
+
 /** @throws RSerPoolError invalid-argument for options that contradict the session's mode */
 export function checkCommitOptions({
   commits,
@@ -103,14 +114,11 @@ export function checkCommitOptions({
   deriveState,
   from,
   resend,
+  source,
 }: SessionOptions): void {
   if (commits === false) {
-    if (from !== undefined)
-      throw wrongArgument(
-        'from',
-        "nothing, since only a session with commits has tokens (remove 'commits: false')",
-        from,
-      );
+    if (from !== undefined) throw wrongArgument('from', noTokensText, from);
+    if (source !== undefined) throw wrongArgument('source', noTokensText, source);
     if (commitTimeoutMs === undefined) return;
     throw wrongArgument(
       'commitTimeoutMs',

@@ -7,47 +7,57 @@ import { poolHandleBytes } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 
-const version = 'c1';
+/** Only a token with a source has version 2, so that 0.8.0 reads all others. */
+const unboundVersion = 'c1';
+const boundVersion = 'c2';
 /** Stands for a missing position or cookie. An empty field would not do, since a plain cookie can be empty. */
 const absent = '-';
 /** Characters of base64url, which hold 66 bits. */
 const digestLength = 11;
 export const maxPositionLength = 4_096;
-/** Above the 120,165 characters of a token with the largest cookie and position. */
+/** Above the 120,177 characters of a token with a source and the largest cookie and position. */
 const maxTokenLength = 131_072;
 
 const damaged = 'is damaged, or does not come from session.save()';
+
+export interface TokenContent extends SavedSession {
+  /** The digest of the option `source`; undefined if the session had none. */
+  readonly sourceDigest?: string | undefined;
+}
 
 export function isPosition(value: unknown): value is SessionPosition {
   return typeof value === 'string' ? value.length <= maxPositionLength : Number.isFinite(value);
 }
 
-export function encodeToken({ cookie, position }: SavedSession, pool: PoolHandle): string {
+export function encodeToken({ cookie, position, sourceDigest }: TokenContent, pool: PoolHandle): string {
   const content = [
-    version,
+    sourceDigest === undefined ? unboundVersion : boundVersion,
     digest(poolHandleBytes(pool)),
     position === undefined ? absent : Buffer.from(JSON.stringify(position)).toString('base64url'),
     cookie === undefined ? absent : Buffer.from(cookie).toString('base64url'),
+    ...(sourceDigest === undefined ? [] : [sourceDigest]),
   ].join('.');
   return `${content}.${digest(content)}`;
 }
 
 /** @throws RSerPoolError state-refused, whose message has nothing of the token */
-export function decodeToken(stored: string, pool: PoolHandle): SavedSession {
+export function decodeToken(stored: string, pool: PoolHandle): TokenContent {
   if (stored.length > maxTokenLength)
     throw refused(
       `has ${stored.length} characters, but one from session.save() has at most ${maxTokenLength}`,
     );
   const token = stored.trim(); // files add line ends and byte order marks
-  if (!token.startsWith(`${version}.`)) throw refused(whyNotOurs(token));
+  const isBound = token.startsWith(`${boundVersion}.`);
+  if (!isBound && !token.startsWith(`${unboundVersion}.`)) throw refused(whyNotOurs(token));
   const fields = token.split('.');
   const checksum = fields.pop();
-  if (fields.length !== 4 || checksum !== digest(fields.join('.'))) throw refused(damaged);
-  const [, poolDigest, position = absent, cookie = absent] = fields;
+  if (fields.length !== (isBound ? 5 : 4) || checksum !== digest(fields.join('.'))) throw refused(damaged);
+  const [, poolDigest, position = absent, cookie = absent, sourceDigest] = fields;
   if (poolDigest !== digest(poolHandleBytes(pool))) throw refused('belongs to a session of another pool');
   return {
     cookie: cookie === absent ? undefined : decodeCookie(cookie),
     position: position === absent ? undefined : decodePosition(position),
+    sourceDigest,
   };
 }
 
@@ -74,7 +84,7 @@ function whyNotOurs(token: string): string {
   return /^c\d+\./.test(token) ? 'is damaged, or comes from a newer release' : damaged;
 }
 
-function digest(data: Uint8Array | string): string {
+export function digest(data: Uint8Array | string): string {
   return hash('sha256', data, 'base64url').slice(0, digestLength);
 }
 
