@@ -40,8 +40,8 @@ function report(event: string, fields: object = {}): void {
   process.stdout.write(`${jsonText({ event, ...fields })}\n`);
 }
 
-function networkOptions({ transport, keys }: DemoOrder): NetworkOptions {
-  const options = { transport, timing, environment: false };
+function networkOptions({ transport, keys, insecure }: DemoOrder): NetworkOptions {
+  const options = { transport, timing, insecure, environment: false };
   if (keys === undefined) return options;
   const key = Buffer.from(keys.tls, 'hex');
   return { ...options, tls: preSharedKeyTls({ identity: 'demo', key, keyOf: () => key }) };

@@ -20,6 +20,7 @@ export interface DemoNetworkOptions {
   /** The IP address that registrars and elements listen on. */
   readonly host: string;
   readonly pool: DemoPool;
+  readonly insecure: boolean;
   readonly pingIntervalMs: number;
   readonly signal: AbortSignal;
 }
@@ -86,7 +87,8 @@ export class DemoNetwork {
   }
 
   #order(name: string): DemoOrder {
-    const { host, pool, pingIntervalMs } = this.#options;
+    const { host, insecure, pingIntervalMs } = this.#options;
+    const pool = { ...this.#options.pool, insecure };
     const { registrars } = this;
     const anyPort = hostAndPortText({ host, port: 0 });
     const kind = kindOf(name);

@@ -14,9 +14,13 @@ export const poolSchema = z.strictObject({
 });
 export type DemoPool = z.infer<typeof poolSchema>;
 
-/** What a process of the demo is to be. Addresses are host:port. */
-export type DemoOrder = DemoPool &
-  (
+/** Whether anybody who reaches the pool's processes can use them. TLS does not cover SCTP. */
+export function isOpenPool({ transport, keys }: DemoPool): boolean {
+  return keys === undefined || transport.startsWith('sctp');
+}
+
+/** What a process of the demo is to be. Addresses are host:port. Each machine decides on `insecure` for itself. */
+export type DemoOrder = DemoPool & { readonly insecure: boolean } & (
     | {
         readonly kind: 'registrar';
         readonly id: number;

@@ -1,3 +1,4 @@
+import { isLoopback } from '@rserpool/pool-engine';
 import type { Association, DownReason } from '@rserpool/pool-engine';
 import { type Network, addressText, silent } from '@rserpool/pool';
 import { hostAndPortText } from '@rserpool/pool/internal';
@@ -6,12 +7,14 @@ import type { PoolEvent } from '@rserpool/live-page/events';
 import type { MessageTransport } from '@rserpool/wire';
 import { type ComponentObserver, LocalComponent, verbsOf } from './demo-component.ts';
 import { endLimitMs } from './demo-network.ts';
-import type { DemoPool } from './demo-order.ts';
+import { type DemoPool, isOpenPool } from './demo-order.ts';
 import type { Invitation } from './invitation.ts';
 import { type FromDemo, fromDemo, linkHandler, linkVersion, openLinkNetwork, send } from './machine-link.ts';
 
 export interface JoinOptions {
   readonly invitation: Invitation;
+  /** Also joins a demo whose pool has no TLS. */
+  readonly insecure: boolean;
   /** Leaves the demo. */
   readonly signal: AbortSignal;
   readonly onEvent: (who: string, event: PoolEvent) => void;
@@ -36,13 +39,15 @@ class Guest {
   readonly ended: Promise<string | undefined>;
   readonly #link: Association;
   readonly #onEvent: JoinOptions['onEvent'];
+  readonly #isInsecure: boolean;
   #elements: readonly LocalComponent[] = [];
   /** Known once this machine is welcome. */
   #pool: DemoPool | undefined;
   #isLeaving = false;
   #problem: string | undefined;
 
-  constructor(network: Network, remote: MessageTransport, { signal, onEvent }: JoinOptions) {
+  constructor(network: Network, remote: MessageTransport, { signal, onEvent, insecure }: JoinOptions) {
+    this.#isInsecure = insecure;
     this.#onEvent = onEvent;
     let onDown: (reason: DownReason) => void = () => undefined;
     this.ended = new Promise<DownReason>((resolve) => (onDown = resolve)).then((reason) =>
@@ -81,6 +86,13 @@ class Guest {
 
   #start({ elements, ports, pool }: FromDemo & { readonly type: 'welcome' }): void {
     this.#pool = pool;
+    const insecure = this.#isInsecure;
+    if (isOpenPool(pool) && !insecure && !isLoopback(this.#address)) {
+      this.#problem =
+        'has a pool that any host can use; if you trust every host of the network, add --insecure';
+      void this.#leave();
+      return;
+    }
     const listen = hostAndPortText({ host: this.#address, port: 0 });
     const registrars = ports.map((port) => addressText({ addresses: this.#link.remote.addresses, port }));
     const observer: ComponentObserver = {
@@ -93,7 +105,7 @@ class Guest {
       (name) =>
         new LocalComponent(
           name,
-          () => ({ ...pool, kind: 'element', id: idOf(name), listen, registrars }),
+          () => ({ ...pool, insecure, kind: 'element', id: idOf(name), listen, registrars }),
           observer,
         ),
     );

@@ -25,6 +25,8 @@ export interface DemoOptions {
   readonly tls: boolean;
   /** Where other machines can join. Without it, everything stays on the loopback interface. */
   readonly inviteAt: HostAndPort | undefined;
+  /** Lets the pool listen beyond loopback without TLS. */
+  readonly insecure: boolean;
   /** Stops the demo early. It still shuts down every process. */
   readonly signal: AbortSignal;
   /** Receives the address of the live page, before any process starts. */

@@ -48,7 +48,7 @@ async function knock({ secret, host, port }: Invitation, hello: object = {}) {
 
 function join(invitation: Invitation): Promise<void> {
   const onEvent = (who: string): never => expect.fail(`something happened to ${who}`);
-  return joinDemo({ invitation, signal: new AbortController().signal, onEvent });
+  return joinDemo({ invitation, insecure: false, signal: new AbortController().signal, onEvent });
 }
 
 test.each(['10.0.0.1', 'fd09::1', 'laptop'])('an invitation to %s is read as it was printed', (host) => {

@@ -166,13 +166,13 @@ const external = Object.values(networkInterfaces())
 test.skipIf(external === undefined)(
   'an element is reachable where its registrar is, or told why not (skipped where there is only loopback)',
   async () => {
-    const registrar = await startRegistrar({ asap: `${external}:0` });
-    const { asapAddress } = registrar;
-    const loopback = startElement([], { registrars: [asapAddress], listen: '127.0.0.1:0', serve: echo('x') });
+    const registrar = await startRegistrar({ asap: `${external}:0`, insecure: true });
+    const open = { registrars: [registrar.asapAddress], insecure: true };
+    const loopback = startElement([], { ...open, listen: '127.0.0.1:0', serve: echo('x') });
     await expect(loopback).rejects.toThrow(
       / connect to 127.0.0.1, but .*set it to '0.0.0.0:0' \(invalidValues\)/,
     );
-    const element = await startElement([], { registrars: [asapAddress], serve: echo('y') });
+    const element = await startElement([], { ...open, serve: echo('y') });
     expect(element.address).toContain(external);
     expect(await ask(newUser([registrar]), 'TestPool')).toBe('y:hello');
   },

@@ -8,6 +8,7 @@ import {
   stepSentence,
 } from '@rserpool/demo';
 import { transportNames } from '@rserpool/pool';
+import { isLoopback } from '@rserpool/pool-engine';
 import { parseHostAndPort } from '@rserpool/pool/internal';
 import type { PoolEvent } from '@rserpool/live-page/events';
 import { sentenceOf } from '@rserpool/live-page/wording';
@@ -47,13 +48,14 @@ export const demoCommand = defineCommand({
     tls: flag('use TLS with a new key, and encrypt state cookies'),
     json: flag('print one JSON object for each line, and the result last'),
     ...inGroup('Other machines', {
-      invite: flag('open the demo to the network, and print the command with which other machines join'),
+      invite: flag('use TLS, listen on the network, and print the command with which other machines join'),
       inviteAt: parsed(
         '<host:port>',
         'the same at this address (default: a free port at the address of the default route)',
         (address) => parseHostAndPort(address, anywhere),
       ),
       join: parsed('<host:port/secret>', 'run two servers for the demo of another machine', parseInvitation),
+      insecure: flag('with --invite: do without TLS; with --join: join such a demo'),
     }),
   },
   logLevel: 'warn',
@@ -69,12 +71,13 @@ export const demoCommand = defineCommand({
     'Open the printed address in a browser to kill, stop and start the processes yourself. The demo ends when you close the page.',
     'If nobody looks, it kills a server that is in use, the registrar that most servers depend on, and another server, all with SIGKILL.',
     'The exit code is 0 if no request and no point of a picture was lost, and another registrar took over.',
-    'With --invite but without --tls, anybody in the network can read and use the pool. The page stays on 127.0.0.1.',
+    'With --invite and --insecure, anybody in the network can read and use the pool. The page stays on 127.0.0.1.',
   ],
   async run({ output, interruption: { signal } }, settings) {
     const printer = new DemoPrinter(output, settings.json);
     const onEvent = (who: string, event: PoolEvent): void => printer.event(who, event);
     const inviteAt = settings.inviteAt ?? (settings.invite ? anywhere : undefined);
+    const { insecure } = settings;
     if (settings.join !== undefined) {
       if (inviteAt !== undefined || settings.tls || (settings.transport ?? settings.duration) !== undefined)
         throw wrongOption(
@@ -82,15 +85,22 @@ export const demoCommand = defineCommand({
           'expected no --invite, --tls, --transport or --duration: the inviting demo decides',
         );
       const { joinDemo } = await import('@rserpool/demo/join-demo');
-      await joinDemo({ invitation: settings.join, signal, onEvent });
+      await joinDemo({ invitation: settings.join, insecure, signal, onEvent });
       return ExitCode.ok;
     }
+    const needsTls = inviteAt !== undefined && !isLoopback(inviteAt.host) && !insecure;
+    if (needsTls && !['auto', 'tls'].includes(settings.transport ?? 'auto'))
+      throw wrongOption(
+        '--transport',
+        'with --invite, any host could use a pool without TLS. Remove this option, or add --insecure if you trust every host of the network',
+      );
     const { runDemo } = await import('@rserpool/demo/run-demo'); // with an HTTP server, which other commands need not load
     const { result, moves } = await runDemo({
       durationMs: settings.duration ?? (inviteAt === undefined ? storyMs : Infinity),
       pingIntervalMs: settings.interval,
       transport: settings.transport ?? 'auto',
-      tls: settings.tls,
+      tls: settings.tls || needsTls,
+      insecure,
       inviteAt,
       signal,
       onPage: (url) => printer.page(url),

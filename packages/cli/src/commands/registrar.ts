@@ -35,6 +35,7 @@ import {
 } from '../settings/setting.ts';
 import {
   addressNotes,
+  exposureSettings,
   given,
   networkOptions,
   networkSettings,
@@ -60,6 +61,7 @@ const settings = {
   json: flag('print one JSON object when ready and for each event'),
   ...serviceSettings,
   ...networkSettings,
+  ...exposureSettings,
   ...inGroup('Network', {
     advertiseAsap: texts('<address>', 'behind port forwarding: address to tell clients instead of --asap'),
     advertiseEnrp: texts(
@@ -127,11 +129,11 @@ export const registrarCommand = defineCommand({
   examples: [
     ['registrar', 'for servers and clients on this machine'],
     [
-      'registrar --asap 10.1.1.1:3863 --enrp 10.1.1.1:9901 --peer 10.1.1.2:9901',
+      'registrar --asap 10.1.1.1:3863 --enrp 10.1.1.1:9901 --peer 10.1.1.2:9901 --credential keys/registrar',
       'the first of two registrars',
     ],
     [
-      'registrar --asap 10.1.1.1 --asap tcp://10.1.1.1 --enrp sctp://10.1.1.1,10.2.1.1',
+      'registrar --asap 10.1.1.1 --asap tcp://10.1.1.1 --enrp sctp://10.1.1.1,10.2.1.1 --insecure',
       'accept SCTP and TCP, and use two networks between registrars',
     ],
     ['registrar --http 127.0.0.1:9090', 'serve metrics for Prometheus, and health checks'],
@@ -211,6 +213,7 @@ function registrarOptions(values: RegistrarValues, log: Log): RegistrarOptions {
     limits: values.limit,
     takeoverSuggestions: values.takeoverSuggestions,
     checkAddresses: !values.noCheckAddresses,
+    insecure: values.insecure,
     ...networkOptions(values, 'listens'),
     ...given({
       registrarId: values.id,

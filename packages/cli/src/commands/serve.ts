@@ -137,11 +137,11 @@ export const serveCommand = defineCommand({
       'clients choose the server with the fewest sessions',
     ],
     [
-      'serve echo --registrar 10.1.1.1 --registrar 10.1.1.2 --listen 10.1.1.9:0',
+      'serve echo --registrar 10.1.1.1 --registrar 10.1.1.2 --listen 10.1.1.9:0 --credential keys/server',
       'use two registrars, and accept clients at this address',
     ],
     [
-      'serve echo --listen sctp://10.1.1.9,10.2.1.9:0 --registrar sctp://10.1.1.1,10.2.1.1',
+      'serve echo --listen sctp://10.1.1.9,10.2.1.9:0 --registrar sctp://10.1.1.1,10.2.1.1 --insecure',
       'use two networks: if one fails, associations continue over the other',
     ],
     [

@@ -5,7 +5,16 @@ import { parseHostAndPort } from '@rserpool/pool/internal';
 import { hasOnlyPrivateMachines, readLogins, type RunJobsOptions } from '@rserpool/jobs';
 import { wrongOption } from '../settings/option-file.ts';
 import { optionTexts } from '../settings/read-settings.ts';
-import { duration, inGroup, integer, parsed, type SettingValues, text, texts } from '../settings/setting.ts';
+import {
+  duration,
+  flag,
+  inGroup,
+  integer,
+  parsed,
+  type SettingValues,
+  text,
+  texts,
+} from '../settings/setting.ts';
 import { clientOptions, clientSettings, elementSettings } from '../settings/shared-settings.ts';
 import { isUnderNohup } from './nohup.ts';
 import { muteVariables } from './mute-ssh.ts';
@@ -59,6 +68,9 @@ export const poolSettings = {
     slurmCredential: text(
       '<folder>',
       'with --sign and --credential: a credential with the role serve, for machines that cannot reach this run',
+    ),
+    insecure: flag(
+      "with --sign and without TLS: machines that cannot reach this run join the registrars' open pool",
     ),
   }),
   ...clientSettings,
@@ -123,6 +135,13 @@ function elementCommand(values: PoolValues, pool: string): readonly string[] | u
       ([name]) => Object.hasOwn(clientSettings, name) && Object.hasOwn(elementSettings, name),
     ),
   );
-  const options = optionTexts({ ...shared, pool, allow, credential: slurmCredential, label });
+  const options = optionTexts({
+    ...shared,
+    pool,
+    allow,
+    credential: slurmCredential,
+    label,
+    insecure: values.insecure,
+  });
   return [process.execPath, resolve(process.argv[1] ?? ''), 'serve', 'scripting', ...options];
 }

@@ -77,6 +77,13 @@ export const networkSettings = {
   ...associationSettings,
 };
 
+/** Settings of commands that start a registrar or a pool element. */
+export const exposureSettings = inGroup('Network', {
+  insecure: flag(
+    'listen beyond loopback although peers do not authenticate: any host that reaches this process can join or use its pools',
+  ),
+});
+
 const registrarUserSettings = {
   registrar: texts('<address>', 'address of a registrar (default: 127.0.0.1:3863; with TLS port 3864)'),
   nearestRegistrar: flag(
@@ -95,6 +102,7 @@ export const clientSettings = {
 /** Settings of pool elements. */
 export const elementSettings = {
   ...registrarUserSettings,
+  ...exposureSettings,
   label: texts('<name=value>', 'label of this server, such as zone=a or version=1.4'),
   allowDrain: flag(
     'without an access file: let anybody take this server out of service with `rserpool drain`',
@@ -169,6 +177,7 @@ export function elementOptions(
   const labels = labelsOf(values.label, '--label');
   return {
     ...registrarUserOptions(values, 'listens'),
+    insecure: values.insecure,
     probes: false, // RSERPOOL_PROBES is only for the commands that have --probes
     ...given({
       labels,

@@ -33,6 +33,18 @@ export function everywhereFor({ asapGroup }: AnnounceOptions): IpAddress {
   return asapGroup?.startsWith('[') === true ? '::' : '0.0.0.0';
 }
 
+/** Whose announcements count. A group that stays on this machine still receives what other hosts send to it. */
+export type Senders = 'any host' | 'this host';
+
+/**
+ * Whose announcements a registrar or server may follow.
+ * @throws RSerPoolError invalid-argument if it is to use the network, and would be open to it
+ */
+export function permittedSenders(options: AnnounceOptions, { exposure }: Network): Senders {
+  if (!staysHere(options)) exposure.checkMulticast();
+  return exposure.allowsMulticast ? 'any host' : 'this host';
+}
+
 type Heard<M> = (message: M, source: MessageTransport) => void;
 
 /**
@@ -42,9 +54,10 @@ type Heard<M> = (message: M, source: MessageTransport) => void;
 export function openAsapGroup(
   options: AnnounceOptions,
   network: Network,
+  senders: Senders,
   onAnnounce: Heard<ServerAnnounce>,
 ): Promise<AnnounceGroup> {
-  return openGroup(options, options.asapGroup ?? defaultGroups.asap, network, (data, source) => {
+  return openGroup(options, options.asapGroup ?? defaultGroups.asap, network, senders, (data, source) => {
     const result = decodeAsap(data);
     if (!result.ok) network.host.log('debug', 'undecodable announce', { source, error: result.error.text });
     else if (result.message.type === 'server-announce') {
@@ -80,9 +93,10 @@ function isFromHere({ address }: DatagramSource, { host }: Network): boolean {
 export function openEnrpGroup(
   options: AnnounceOptions,
   network: Network,
+  senders: Senders,
   onMessage: Heard<EnrpMessage>,
 ): Promise<AnnounceGroup> {
-  return openGroup(options, options.enrpGroup ?? defaultGroups.enrp, network, (data, source) => {
+  return openGroup(options, options.enrpGroup ?? defaultGroups.enrp, network, senders, (data, source) => {
     const result = decodeEnrp(data);
     if (result.ok) {
       const { message } = result;
@@ -97,6 +111,7 @@ async function openGroup(
   options: AnnounceOptions,
   group: string,
   network: Network,
+  senders: Senders,
   onDatagram: (data: Uint8Array, source: DatagramSource) => void,
 ): Promise<AnnounceGroup> {
   const address = parseAddress(group, 'announce group');
@@ -107,6 +122,8 @@ async function openGroup(
     ...(options.interfaces === undefined ? {} : { interfaces: options.interfaces }),
     ...(options.ttl === undefined ? {} : { ttl: options.ttl }),
     log: network.host.log,
-    onDatagram,
+    onDatagram: (data, source) => {
+      if (senders === 'any host' || isFromHere(source, network)) onDatagram(data, source);
+    },
   });
 }

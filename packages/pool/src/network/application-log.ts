@@ -5,7 +5,7 @@ import type { Log } from '../log.ts';
 
 /**
  * The option `log` of a registrar, server or client. What it throws during the start fails the start, by which a program can reject
- * a warning such as 'the registrar is open to the network'. Afterwards there is no caller to throw to, so the exception is printed.
+ * a warning such as 'the pre-shared key can be guessed'. Afterwards there is no caller to throw to, so the exception is printed.
  * @internal
  */
 export class ApplicationLog {

@@ -28,6 +28,7 @@ import { ApplicationLog } from './application-log.ts';
 import { NodeHost } from './node-host.ts';
 import type { PathOptions } from './path-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+import { Exposure } from '../security/exposure.ts';
 import { PeerGuard } from '../security/peer-guard.ts';
 import type { Need } from '../security/peer-guard.ts';
 import { Security } from '../security/security.ts';
@@ -49,6 +50,12 @@ export interface NetworkOptions extends TransportOptions, PathOptions {
    * fits every name.
    */
   readonly scope?: string;
+  /**
+   * Lets a registrar or server listen beyond loopback, and use multicast, although its peers do not authenticate. Any host that reaches it
+   * can then join its pools, call its servers and read the traffic. Without this option it needs `credential`, or TLS with client
+   * certificates or pre-shared keys. It turns no check of TLS off, and clients ignore it. Default: RSERPOOL_INSECURE, or false.
+   */
+  readonly insecure?: boolean;
   /** Whether environment variables such as RSERPOOL_REGISTRAR and RSERPOOL_CREDENTIAL give the defaults. Default: true. */
   readonly environment?: boolean;
   /**
@@ -78,6 +85,7 @@ export type AddressUse = 'asap' | 'enrp' | 'any port';
 interface Parts {
   readonly applicationLog: ApplicationLog;
   readonly security: Security;
+  readonly exposure: Exposure;
   readonly scope: string | undefined;
   readonly addressesByName: Map<string, readonly IpAddress[]>;
   readonly host: NodeHost;
@@ -95,6 +103,7 @@ export class Network {
   readonly transport: TransportPort;
   readonly security: Security;
   readonly guard: PeerGuard;
+  readonly exposure: Exposure;
   readonly applicationLog: ApplicationLog;
   readonly scope: string | undefined;
   /** Where configured host names have led last, so that certificates can be checked against the names. */
@@ -111,6 +120,7 @@ export class Network {
     this.applicationLog = parts.applicationLog;
     this.security = parts.security;
     this.guard = new PeerGuard(parts.security);
+    this.exposure = parts.exposure;
     this.scope = parts.scope;
     this.#addressesByName = parts.addressesByName;
     this.host = host;
@@ -168,6 +178,7 @@ export class Network {
       profile,
       unread: budget,
       security,
+      exposure: new Exposure(security, choice, options.insecure === true),
       scope,
       addressesByName,
     });
@@ -258,12 +269,13 @@ export class Network {
     return "; nothing answers over UDP: if a firewall drops it, open the port for UDP, or use the transport 'tcp' everywhere; if the pool uses TLS, this process needs a credential";
   }
 
-  /** @throws RSerPoolError listen-failed */
+  /** @throws RSerPoolError listen-failed; invalid-argument if the endpoint would be open to the network, see {@link Exposure} */
   async listen(
     local: MessageTransport,
     accept: Parameters<TransportPort['listen']>[1],
     need?: Need,
   ): Promise<Endpoint> {
+    this.exposure.checkEndpoint(local);
     try {
       this.security.files?.followHangUps(); // a client still ends with its terminal
       return await this.transport.listen(local, this.guard.acceptor(need, accept));

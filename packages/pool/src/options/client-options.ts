@@ -40,7 +40,8 @@ export interface ClientOptions
    */
   readonly registrars?: readonly string[];
   /**
-   * Also finds registrars that announce themselves by multicast; `{}` uses the standard groups. A server then listens on all interfaces.
+   * Also finds registrars that announce themselves by multicast; `{}` uses the standard groups. A server then listens on all interfaces,
+   * so it needs `credential` or `insecure`.
    * Default: off, unless RSERPOOL_ANNOUNCE is `true`.
    */
   readonly announce?: AnnounceOptions;
@@ -78,6 +79,7 @@ export const networkChecks: Checks<NetworkOptions> = {
     'a name of 1 to 63 letters, digits and . _ / -',
     (value) => typeof value === 'string' && isPlainName(value),
   ),
+  insecure: flag,
   environment: flag,
   ...pathChecks,
   lifelines: flag,

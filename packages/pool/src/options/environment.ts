@@ -36,6 +36,7 @@ const credentialVariables: Variables = { tls: ['tls', flag], credential: ['crede
 
 const networkVariables: Variables = {
   access: ['access'],
+  insecure: ['insecure', flag],
   scope: ['scope', networkChecks.scope],
   transport: ['transport', networkChecks.transport],
   lifelines: ['lifelines', flag],

@@ -4,6 +4,7 @@ import { addressesFor } from '@rserpool/transport';
 import type { IpAddress, MessageTransport, Transport } from '@rserpool/wire';
 import { addressText, lookUpHost, parseAddress } from '../network/address.ts';
 import { everywhereFor, staysHere } from '../network/announcements.ts';
+import type { AnnounceOptions } from '../network/announcements.ts';
 import type { ClientOptions } from '../options/client-options.ts';
 import type { Network } from '../network/network.ts';
 import type { Given } from '../options/check-options.ts';
@@ -41,17 +42,24 @@ export async function listenAddressOf(
   registrars: readonly Place[],
   network: Network,
 ): Promise<IpAddress> {
-  const { announce, registrars: named } = options;
-  const isOnlyAnnounced = announce !== undefined && (named === undefined || named.length === 0);
-  if (!isOnlyAnnounced) return listenAddressFor(registrars);
+  const announce = onlyAnnounced(options);
+  if (announce === undefined) return listenAddressFor(registrars);
+  // Nothing is opened to the network for a pool that only this machine can see.
+  if (staysHere(announce)) return '127.0.0.1';
   const [local] = registrars;
   if (typeof local === 'object') {
-    // Nothing is opened to the network for a pool that only this machine can see.
-    if (staysHere(announce)) return listenAddressFor(registrars);
     if ((await answers(local, network)) && (await networkAddressesOf([local], network)).length === 0)
       return listenAddressFor(registrars);
   }
   return everywhereFor(announce);
+}
+
+/** The multicast options of an element that names no registrar. */
+function onlyAnnounced({
+  announce,
+  registrars = [],
+}: Pick<ClientOptions, 'announce' | 'registrars'>): AnnounceOptions | undefined {
+  return registrars.length === 0 ? announce : undefined;
 }
 
 /** The network addresses of this machine at which one of these registrars, known by a loopback address, answers too. */
@@ -106,7 +114,10 @@ export async function addressesNow(place: Place): Promise<readonly IpAddress[]> 
 export async function asapAddresses(
   { addresses }: MessageTransport,
   registrars: readonly Place[],
+  options: Pick<ClientOptions, 'announce' | 'registrars'>,
 ): Promise<readonly IpAddress[]> {
+  const announce = onlyAnnounced(options);
+  if (announce !== undefined && staysHere(announce)) return addresses;
   const needed = await listenAddressFor(registrars);
   if (!isWildcard(needed) || !addresses.some((address) => isLoopback(address) || isWildcard(address)))
     return addresses;

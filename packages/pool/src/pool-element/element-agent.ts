@@ -8,7 +8,7 @@ import type {
 import type { AnnounceGroup } from '@rserpool/transport';
 import type { AsapMessage, ElementDescription, MessageTransport, Policy, Transport } from '@rserpool/wire';
 import { advertiseAt } from '../network/advertised-address.ts';
-import { openAsapGroup } from '../network/announcements.ts';
+import { openAsapGroup, permittedSenders } from '../network/announcements.ts';
 import type { AnnounceOptions } from '../network/announcements.ts';
 import { LateAcceptor, OpenChannels } from '../network/open-channels.ts';
 import { boundAt } from '../network/network.ts';
@@ -89,7 +89,8 @@ export async function startElementAgent(
   });
   acceptor.serve(channels.acceptor(engine.acceptAsap));
   if (options.announce !== undefined) {
-    group = await openAsapGroup(options.announce, network, (announce, source) =>
+    const senders = permittedSenders(options.announce, network);
+    group = await openAsapGroup(options.announce, network, senders, (announce, source) =>
       engine.serverAnnounced(announce, source),
     );
   }

@@ -43,7 +43,7 @@ export async function listenForClients(
     throw wrongAddress('advertise.users', "a port, or the protocol of 'listen'", advertise.users);
   return {
     userTransport: { ...reachedAt, use: 'data-control' },
-    asapAddresses: await asapAddresses(local, registrars),
+    asapAddresses: await asapAddresses(local, registrars, options),
     registrars,
   };
 }

@@ -106,7 +106,7 @@ export interface PoolElementOptions
    * The address at which the server accepts clients, such as `'10.0.0.7:7000'`. Port 0 picks a free port, so set a port if a firewall must
    * know it. With 0.0.0.0 or [::], clients are told the addresses at which the registrar reaches this host. All servers of a pool must use
    * the same protocol, SCTP or TCP (RFC 5352 section 3.1). Default: 127.0.0.1 if all registrars have loopback addresses, and else 0.0.0.0,
-   * or [::] if they or this host have only IPv6; the port is RSERPOOL_LISTEN_PORT, or 0.
+   * or [::] if they or this host have only IPv6; the port is RSERPOOL_LISTEN_PORT, or 0. Any address but loopback needs `credential` or `insecure`.
    */
   readonly listen?: string | undefined;
   /**

@@ -9,6 +9,7 @@ import { startElementAgent } from './element-agent.ts';
 import type { AgentObserver, AgentOptions, ElementAgent } from './element-agent.ts';
 import { refusal } from './rejection-reasons.ts';
 import { fixedPort } from '../options/environment.ts';
+import { staysHere } from '../network/announcements.ts';
 import { protocolOf } from '../network/network.ts';
 import type { Network } from '../network/network.ts';
 import { toWirePolicy } from '../options/policy.ts';
@@ -234,6 +235,9 @@ export class Registration {
       asapListen === undefined
         ? network.transportAt(asapAddresses, fixedPort('asap-listen-port', options), likeRegistrars)
         : await network.resolve(asapListen, 'asapListen', 'any port', likeRegistrars);
+    // The agent would fail too, but only with an open endpoint, or as `worker-failed`.
+    network.exposure.checkEndpoint(asap, 'listen for registrars');
+    if (options.announce !== undefined && !staysHere(options.announce)) network.exposure.checkMulticast();
     const asapReachedAt =
       advertise?.registrars === undefined
         ? undefined

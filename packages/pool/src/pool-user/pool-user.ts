@@ -500,7 +500,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
       this.#context.run(() => this.emit('event', event)),
     );
     if (this.#options.announce !== undefined) {
-      this.#group = await openAsapGroup(this.#options.announce, network, (announce, source) =>
+      this.#group = await openAsapGroup(this.#options.announce, network, 'any host', (announce, source) =>
         engine.serverAnnounced(announce, source),
       ).catch((thrown: unknown) => {
         network.security.close();

@@ -4,7 +4,13 @@ import type { AnnounceGroup } from '@rserpool/transport';
 import { encodeAsap, encodeEnrp } from '@rserpool/wire';
 import type { MessageTransport, Presence, ServerAnnounce } from '@rserpool/wire';
 import { parseAddress } from '../network/address.ts';
-import { everywhereFor, openAsapGroup, openEnrpGroup, staysHere } from '../network/announcements.ts';
+import {
+  everywhereFor,
+  openAsapGroup,
+  openEnrpGroup,
+  permittedSenders,
+  staysHere,
+} from '../network/announcements.ts';
 import type { AnnounceOptions } from '../network/announcements.ts';
 import type { Network } from '../network/network.ts';
 import type { ServiceAddresses } from './registrar-service.ts';
@@ -37,14 +43,17 @@ export class RegistrarMulticast {
   }
 
   async join(announce: AnnounceOptions, network: Network, engine: RegistrarEngine): Promise<void> {
+    const senders = permittedSenders(announce, network);
     const optionsOf = (service: keyof Transports): AnnounceOptions => {
       if (staysHere(announce) || beyondMachine(this.#transports[service]).length > 0) return announce;
       const text = `'${service}' is a loopback address, so other machines will not find this registrar; set it to 0.0.0.0`;
       network.host.log('warn', 'announcing on this machine only', { text });
       return { ...announce, ttl: 0 };
     };
-    this.#asap = await openAsapGroup(optionsOf('asap'), network, (message) => engine.asapAnnounced(message));
-    this.#enrp = await openEnrpGroup(optionsOf('enrp'), network, (message, source) =>
+    this.#asap = await openAsapGroup(optionsOf('asap'), network, senders, (message) =>
+      engine.asapAnnounced(message),
+    );
+    this.#enrp = await openEnrpGroup(optionsOf('enrp'), network, senders, (message, source) =>
       engine.enrpAnnounced(message, source),
     );
   }

@@ -4,7 +4,6 @@ import {
   defaultRegistrarLimits,
   defaultTimers,
   enrpCodec,
-  isLoopback,
   policyDefinitions,
   PolicyRegistry,
   RegistrarEngine,
@@ -226,10 +225,10 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
    * Starts a registrar, and resolves when it listens on all its addresses. It connects to its peers in the background;
    * {@link whyNotReady} is undefined once it can answer clients.
    *
-   * By default it listens on loopback only. Before you expose it to a network, set `credential`: without authentication, anybody who
-   * reaches it can register servers.
-   * @throws `RSerPoolError` with the code `listen-failed` if an address cannot be bound; `invalid-argument` for an invalid option;
-   * `transport-unavailable` if this machine lacks the transport.
+   * By default it listens on loopback only. For any other address, and for `announce`, it needs authenticated peers, as with
+   * `credential`, or the option `insecure`.
+   * @throws `RSerPoolError` with the code `listen-failed` if an address cannot be bound; `invalid-argument` for an invalid option,
+   * or if it would be open to the network; `transport-unavailable` if this machine lacks the transport.
    * @example
    * ```ts
    * import { PoolUser, Registrar } from 'rserpool';
@@ -277,7 +276,7 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
       },
     );
     const registrar = new Registrar({ network, asap, enrp, peers, registrarId }, options);
-    registrar.#secure(network);
+    registrar.#followAccessFile();
     try {
       const probed = () => registrarProbes(registrar, options.httpNames);
       registrar.#probes = await openProbes(options, (...entry) => network.host.log(...entry), probed);
@@ -336,20 +335,10 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
     return this.stop();
   }
 
-  /** Enforces the access file, or says what its absence means. */
-  #secure({ security, host }: Network): void {
+  #followAccessFile(): void {
+    const { security } = this;
     const enforce = (): void => security.rules && this.engine.enforce(security.rules);
     enforce();
     security.on('change', enforce);
-    const exposed = this.#endpoints.filter(({ local }) => !local.addresses.every(isLoopback));
-    if (security.rules !== undefined || exposed.length === 0) return;
-    const { requestCert, pskCallback } = security.tls?.server ?? {};
-    const needsKey =
-      (requestCert === true || pskCallback !== undefined) &&
-      exposed.every(({ local }) => local.protocol === 'tcp');
-    const who = needsKey ? 'every holder of an accepted key or certificate' : 'everybody who reaches it';
-    host.log('warn', 'the registrar is open to the network', {
-      text: `${who} can register servers and join as a registrar; 'rserpool keys' makes credentials with roles`,
-    });
   }
 }

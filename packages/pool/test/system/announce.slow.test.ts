@@ -7,17 +7,14 @@ import { test } from '../../../testkit/test/lan-test.ts';
 const ping = ['ping', '--count', '1', '--deadline', '30s'];
 
 describe.skipIf(lacks(whyNoNetworks()))('automatic configuration', { concurrent: true }, () => {
-  test('--announce alone makes one pool, and warns once that it is open', async ({ lan, expect }) => {
+  test('--announce makes one pool without any address', async ({ lan, expect }) => {
     const [one, other, third] = [lan.machine(1), lan.machine(2), lan.machine(3)];
     for (const machine of [one, other, third]) machine.addDockerBridge(10);
-    const registrars = [
-      one.run('registrar', '--announce'),
-      other.run('registrar', '--announce', '--asap', '0.0.0.0'),
-    ];
+    one.run('registrar', '--announce');
+    other.run('registrar', '--announce', '--asap', '0.0.0.0');
     await third.run('serve', 'ping-pong', '--announce').line('ready');
     for (const { address } of [one, other])
       expect(await third.run(...ping, '--registrar', address).end()).toMatchObject({ code: 0 });
-    for (const { stderr } of registrars) expect(stderr.match(/open to the network/g)).toHaveLength(1);
   });
 
   test('three hosts with Docker bridges get a secured pool with one command each', async ({
@@ -30,10 +27,10 @@ describe.skipIf(lacks(whyNoNetworks()))('automatic configuration', { concurrent:
     const [one, other, third] = [lan.machine(1), lan.machine(2), lan.machine(3)];
     for (const machine of [one, other, third]) machine.addDockerBridge(10);
     expect(await one.run('keys', keys.folder).end()).toMatchObject({ code: 0 });
-    const registrar = one.run('registrar', '--announce', ...keys.as('registrar'));
-    other.run('serve', 'ping-pong', '--announce', ...keys.as('server'));
+    const secure = { RSERPOOL_INSECURE: 'false' };
+    one.runWith(secure, 'registrar', '--announce', ...keys.as('registrar'));
+    other.runWith(secure, 'serve', 'ping-pong', '--announce', ...keys.as('server'));
     expect(await third.run(...ping, '--announce', ...keys.as('client')).end()).toMatchObject({ code: 0 });
-    expect(registrar.stderr).not.toContain('open to the network');
   });
 
   test('registrars on loopback are found on their machine, and no packet tells others', async ({

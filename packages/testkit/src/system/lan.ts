@@ -29,12 +29,19 @@ export function whyNoNetworks(): string | undefined {
   }
 }
 
+export interface LanOptions {
+  /** Whether its processes get RSERPOOL_INSECURE=true. Turn it off to run the manual as written, or to test that default. Default: true. */
+  readonly insecure?: boolean;
+}
+
 /** Virtual machines on one switch. Each is a network namespace. */
 export class Lan {
   readonly #name = `rserpool-${process.pid}-${++lans}`;
   readonly #machines: Machine[] = [];
+  readonly #variables: readonly string[];
 
-  constructor() {
+  constructor({ insecure = true }: LanOptions = {}) {
+    this.#variables = insecure ? ['RSERPOOL_INSECURE=true'] : [];
     ip('netns', 'add', this.#name);
     ip('-n', this.#name, 'link', 'add', 'switch', 'type', 'bridge');
     ip('-n', this.#name, 'link', 'set', 'switch', 'up');
@@ -62,7 +69,13 @@ export class Lan {
   }
 
   #connect(number: number, interfaceIndex: number): Machine {
-    const machine = new Machine(this.#name, `${this.#name}-${number}`, number, interfaceIndex);
+    const machine = new Machine(
+      this.#name,
+      `${this.#name}-${number}`,
+      number,
+      interfaceIndex,
+      this.#variables,
+    );
     this.#machines.push(machine);
     return machine;
   }
@@ -74,22 +87,30 @@ export class Machine {
   readonly #switch: string;
   readonly #port: string;
   readonly #name: string;
+  readonly #variables: readonly string[];
   readonly #processes: CliProcess[] = [];
   readonly #programs: ChildProcess[] = [];
 
-  constructor(switchName: string, name: string, number: number, interfaceIndex: number) {
+  constructor(
+    switchName: string,
+    name: string,
+    number: number,
+    interfaceIndex: number,
+    variables: readonly string[],
+  ) {
     this.address = `10.9.0.${number}`;
     this.ipv6 = `fd09::${number}`;
     this.#switch = switchName;
     this.#port = `port${number}`;
     this.#name = name;
+    this.#variables = variables;
     this.ip('link', 'set', 'lo', 'up');
     this.addInterface(interfaceIndex);
   }
 
   /** Runs the command that follows it on this machine. */
   get within(): readonly string[] {
-    return ['ip', 'netns', 'exec', this.#name];
+    return ['ip', 'netns', 'exec', this.#name, 'env', ...this.#variables];
   }
 
   /** Runs `ip` on this machine. */
@@ -99,7 +120,7 @@ export class Machine {
 
   /** Runs a program on this machine to its end. @returns its output @throws Error with what it says */
   exec(program: string, ...args: readonly string[]): string {
-    return ip('netns', 'exec', this.#name, program, ...args);
+    return ip(...this.within.slice(1), program, ...args);
   }
 
   /**
@@ -157,7 +178,7 @@ export class Machine {
 
   /** Starts any other program on this machine. */
   start(program: string, ...args: readonly string[]): ChildProcess {
-    const started = spawn('ip', ['netns', 'exec', this.#name, program, ...args], {
+    const started = spawn('ip', [...this.within.slice(1), program, ...args], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     this.#programs.push(started);

@@ -2,7 +2,7 @@ import type { Lan, Machine } from './lan.ts';
 
 /** The command that runs another one on a machine. */
 export function within(machine: Machine): string[] {
-  return ['ip', 'netns', 'exec', nameOf(machine)];
+  return [...machine.within];
 }
 
 export function secondAddressOf({ address }: Machine): string {
