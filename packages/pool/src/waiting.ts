@@ -1,4 +1,4 @@
-import type { Host } from '@rserpool/pool-engine';
+import type { Host, Timer } from '@rserpool/pool-engine';
 import { clearTimeout, onAbort, setImmediate, setTimeout, sleep } from '@rserpool/runtime';
 import { ErrorCode, RSerPoolError } from './rserpool-error.ts';
 /** A promise with the functions that settle it; Node 20 has no Promise.withResolvers. */
@@ -71,6 +71,8 @@ export interface Wait {
   readonly what: string;
   /** Infinity: no limit. */
   readonly timeoutMs: number;
+  /** The time of the last progress, at which `timeoutMs` starts again. Default: `timeoutMs` is a deadline. */
+  readonly progressAtMs?: (() => number) | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly obstacle: () => Obstacle;
   /** Called when the time is over. If it makes the promise settle at once, that counts. */
@@ -98,21 +100,29 @@ export async function waitFor<T>(host: Host, promise: Promise<T>, wait: Wait): P
   };
   const giveUp = (): void => {
     const { text, ...others } = obstacle();
-    fail(obstacleError(what, { ...others, text: `${text}; gave up after ${timeoutMs} ms` }));
+    const waited = wait.progressAtMs === undefined ? `${timeoutMs} ms` : `${timeoutMs} ms without progress`;
+    fail(obstacleError(what, { ...others, text: `${text}; gave up after ${waited}` }));
   };
-  const timers = [
-    host.setTimer(explainAfterMs, explain),
-    // While the event loop was blocked an answer may have arrived: it is read first.
-    host.setTimer(timeoutMs, () => {
+  let isWaiting = true;
+  const giveUpAfter = (delayMs: number): Timer =>
+    host.setTimer(delayMs, () => {
       wait.lastChance?.();
-      setImmediate(giveUp);
-    }),
-  ];
+      // While the event loop was blocked an answer may have arrived: it is read first.
+      setImmediate(() => {
+        const leftMs = (wait.progressAtMs?.() ?? -Infinity) + timeoutMs - host.nowMs();
+        if (isWaiting && leftMs > 0) timeoutTimer = giveUpAfter(leftMs);
+        else giveUp();
+      });
+    });
+  const explainTimer = host.setTimer(explainAfterMs, explain);
+  let timeoutTimer = giveUpAfter(timeoutMs);
   const unsubscribe = onAbort(signal, () => fail(abortedError(what, signal)));
   try {
     return await Promise.race([promise, givenUp.promise]);
   } finally {
-    for (const timer of timers) timer.cancel();
+    isWaiting = false;
+    explainTimer.cancel();
+    timeoutTimer.cancel();
     unsubscribe();
   }
 }

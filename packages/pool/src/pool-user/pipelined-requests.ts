@@ -4,8 +4,8 @@ import { waitFor } from '../waiting.ts';
 import type { Deferred, Wait } from '../waiting.ts';
 
 interface PendingRequest {
-  /** When half of its timeout is over. */
-  readonly halfTimeAtMs: number;
+  readonly sentAtMs: number;
+  readonly wait: Wait;
   readonly reply: Deferred<Message>;
   readonly withdraw: () => void;
 }
@@ -26,7 +26,7 @@ export class PipelinedRequests {
   }
 
   async wait(reply: Deferred<Message>, withdraw: () => void, wait: Wait): Promise<Message> {
-    const request = { halfTimeAtMs: this.#host.nowMs() + wait.timeoutMs / 2, reply, withdraw };
+    const request = { sentAtMs: this.#host.nowMs(), wait, reply, withdraw };
     this.#pending.add(request);
     const onGivenUp = (error: RSerPoolError): void => {
       if (!this.#pending.delete(request)) return;
@@ -47,10 +47,15 @@ export class PipelinedRequests {
     const nowMs = this.#host.nowMs();
     const text = `the request was given up after half or more of its 'timeoutMs', because two others have timed out in a row; see this error's cause`;
     for (const request of this.#pending) {
-      if (request.halfTimeAtMs > nowMs) continue;
+      if (halfTimeAtMs(request) > nowMs) continue;
       this.#pending.delete(request);
       request.withdraw();
       request.reply.reject(new RSerPoolError(ErrorCode.timeout, text, { cause }));
     }
   }
+}
+
+/** When half of a request's timeout is over. */
+function halfTimeAtMs({ sentAtMs, wait }: PendingRequest): number {
+  return Math.max(sentAtMs, wait.progressAtMs?.() ?? -Infinity) + wait.timeoutMs / 2;
 }

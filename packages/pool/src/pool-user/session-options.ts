@@ -157,9 +157,9 @@ export const positionText = `a finite number, or a string of up to ${maxPosition
 /** Options of {@link Session.request}. */
 export interface RequestOptions extends OrUndefined<SessionSendOptions> {
   /**
-   * The request fails if no reply has arrived after this time, which includes waiting for earlier requests. With `commits`, it can fail
+   * The request fails if no reply has arrived after this time, which includes waiting for earlier messages. With `commits`, it can fail
    * sooner: when two requests in a row time out, the session also gives up those that have waited for half of their time. Default: 30,000,
-   * which leaves time to notice a dead host and to ask the next server.
+   * which starts again whenever a message before the request is committed. A value that you set is a deadline, and does not start again.
    */
   readonly timeoutMs?: number | undefined;
   /** Gives up the request. As after a timeout, the session then moves to another server. Default: none. */

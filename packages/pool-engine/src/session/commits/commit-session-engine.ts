@@ -98,6 +98,7 @@ export class CommitSessionEngine {
   /** Whether a server has refused the cookie since the last commit or the resumption. */
   #wasStateRefused = false;
   #hasLinkCommitted = false;
+  #lastCommitAtMs = -Infinity;
   #awaitsReply = false;
   #isPaused = false;
   #isSenderWaiting = false;
@@ -145,6 +146,11 @@ export class CommitSessionEngine {
 
   get position(): SessionPosition | undefined {
     return this.#log.position;
+  }
+
+  /** When a message was last committed; -Infinity before that. A commit without messages does not count. */
+  get lastCommitAtMs(): number {
+    return this.#lastCommitAtMs;
   }
 
   /** Consistent at any moment, also in callbacks and after the end. Do not write into the cookie. */
@@ -321,6 +327,7 @@ export class CommitSessionEngine {
       return;
     }
     const requests = this.#log.commit(count);
+    if (count > 0) this.#lastCommitAtMs = this.#options.host.nowMs();
     this.#hasLinkCommitted = true;
     this.#wasStateRefused = false;
     this.#renewSearch();
