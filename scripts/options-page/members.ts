@@ -58,7 +58,7 @@ function placeOf({ declaration }: Member): string {
 }
 
 function isPublic(symbol: ts.Symbol, declaration: ts.Declaration): boolean {
-  const isInternal = symbol.getJsDocTags().some(({ name }) => name === 'internal');
+  const isInternal = symbol.getJsDocTags().some(({ name }) => name === 'internal' || name === 'hidden');
   const isOfNode = /[\\/]node_modules[\\/](@types|typescript)[\\/]/.test(
     declaration.getSourceFile().fileName,
   );

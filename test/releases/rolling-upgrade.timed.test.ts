@@ -110,7 +110,7 @@ onLinux('a rolling upgrade of the message API', () => {
     const tls = transport === 'TLS' ? ['--tls-psk-file', join(files, 'tls-keys.txt')] : [];
     const { registrars, flags: where } = await registrarPair(tls);
     const flags = [...where, ...tls];
-    const cookies = ['--cookie-keys', join(files, 'cookie-keys.txt'), '--cookie-encrypt'];
+    const cookies = ['--cookie-keys', join(files, 'cookie-keys.txt')];
     const elements = new Group(2, (version) =>
       rserpool(version, 'serve', 'ping-pong', '--json', ...cookies, ...flags),
     );

@@ -125,7 +125,7 @@ test.each([
     pool: 'letters',
     commits: true,
     resumable: true,
-    cookies: { keys, sealingKeyId: 7, encrypt: form === 'encrypted' },
+    cookies: { keys, sealingKeyId: 7 },
     async serve(served: ServedSession) {
       for await (const message of served) await served.commit(message, { reply: served.state });
     },

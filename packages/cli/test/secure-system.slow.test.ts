@@ -174,7 +174,7 @@ describe('state cookies', () => {
   test(
     'with the same keys, the next element continues from the state, whichever key signed it',
     async () => {
-      const rotating = ['--cookie-keys', keyFile('new.txt', two, one), '--cookie-encrypt'];
+      const rotating = ['--cookie-keys', keyFile('new.txt', two, one)];
       const summary = await pingThroughFailover([['--cookie-keys', keyFile('old.txt', one, two)], rotating]);
       expect(summary).toMatchObject({ lost: 0, replyNumberGaps: 0, replyNumberRepeats: 0 });
     },

@@ -155,25 +155,19 @@ describe('cookie keys', () => {
         [8, Buffer.alloc(32, 0xcd)],
       ]),
       sealingKeyId: 7,
-      encrypt: false,
     });
   });
 
   test('options choose another key, encryption and a maximum age', async () => {
-    const argv = [
-      '--cookie-keys',
-      pool,
-      '--cookie-sealing-key',
-      '8',
-      '--cookie-encrypt',
-      '--cookie-max-age',
-      '60',
-    ];
-    expect(await cookies(...argv)).toMatchObject({ sealingKeyId: 8, encrypt: true, maxAgeMs: 60_000 });
+    const argv = ['--cookie-keys', pool, '--cookie-sealing-key', '8', '--cookie-max-age', '60'];
+    expect(await cookies(...argv)).toMatchObject({ sealingKeyId: 8, maxAgeMs: 60_000 });
   });
 
   test.each([
-    [['--cookie-encrypt'], '--cookie-keys: expected a key file, because another --cookie-* option is set'],
+    [
+      ['--cookie-max-age', '60s'],
+      '--cookie-keys: expected a key file, because another --cookie-* option is set',
+    ],
     [['--cookie-keys', keyFile], `--cookie-keys: ${keyFile}: expected keys named 0 to 255, got 'anna'`],
     [
       ['--cookie-keys', pool, '--cookie-sealing-key', '9'],

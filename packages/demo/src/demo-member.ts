@@ -77,7 +77,7 @@ async function runElement(order: Order<'element'>, leaving: AbortSignal): Promis
     registrars: order.registrars,
     policy: { name: 'least-used', load: 0 },
     maxSessions,
-    cookies: cookieKey && { keys: new Map([[1, cookieKey]]), sealingKeyId: 1, encrypt: true },
+    cookies: cookieKey && { keys: new Map([[1, cookieKey]]), sealingKeyId: 1 },
     signal: leaving,
     timeoutMs: Infinity, // a visitor may have killed all registrars
   } as const;

@@ -27,6 +27,8 @@ export { BusyMap } from './structures/busy-map.ts';
 export type { BusyValues } from './structures/busy-map.ts';
 export { allocate, borrowUtf8, decodeUtf8, encodeUtf8 } from './structures/small-bytes.ts';
 export { CommitSessionEngine } from './session/commits/commit-session-engine.ts';
+export { wholeCookie } from './session/cookies/cookie-seal.ts';
+export { sealedHeaderOf } from './session/cookies/sealed-header.ts';
 export { resealedCookie } from './session/cookies/resealed-cookie.ts';
 export type { CommitSessionOptions, SavedSession } from './session/commits/commit-session-engine.ts';
 export { ServedCommitSession } from './session/commits/served-commit-session.ts';

@@ -6,11 +6,8 @@ export type { Log } from './log.ts';
 // Servers and clients that exchange messages, as RFC 5352 describes them.
 export { PoolElement } from './pool-element/pool-element.ts';
 export type { PoolElementEvents } from './pool-element/pool-element-events.ts';
-export type {
-  AdvertisedAddresses,
-  CookieKeys,
-  PoolElementOptions,
-} from './pool-element/pool-element-options.ts';
+export type { AdvertisedAddresses, PoolElementOptions } from './pool-element/pool-element-options.ts';
+export type { CookieKeys } from './pool-element/cookie-keys.ts';
 export { ServedSession } from './pool-element/served-session.ts';
 export type {
   BatchOptions,

@@ -14,7 +14,6 @@ const quickTimers = {
   initializationLimitMs: 1_000,
 };
 const quickTiming = { heartbeatIntervalMs: 150, heartbeatTimeoutMs: 600 };
-import type { ElementOptions } from './world.ts';
 
 /** Counts messages; the count is the session's state. */
 async function count(session: ServedSession): Promise<void> {
@@ -31,21 +30,15 @@ function servedBy(session: Session, elements: readonly PoolElement[]): PoolEleme
 }
 
 const key = randomBytes(32);
-const sealed = (encrypt: boolean): ElementOptions['cookies'] => ({
-  keys: new Map([[1, key]]),
-  sealingKeyId: 1,
-  encrypt,
-});
 
 test.each([
   ['plain', 'plain' as const],
-  ['signed', sealed(false)],
-  ['encrypted', sealed(true)],
+  ['encrypted', { keys: new Map([[1, key]]), sealingKeyId: 1 }],
 ])('a session goes on from its last state when its element dies: %s cookies', async (_name, cookies) => {
   const registrar = await startRegistrar();
   const elements = [
-    await startElement([registrar], { serve: count, ...(cookies === undefined ? {} : { cookies }) }),
-    await startElement([registrar], { serve: count, ...(cookies === undefined ? {} : { cookies }) }),
+    await startElement([registrar], { serve: count, cookies }),
+    await startElement([registrar], { serve: count, cookies }),
   ];
   const session = await newUser([registrar]).openSession('TestPool', { commits: false });
   expect(await ask(session, 'a')).toBe('a=1');

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { PayloadProtocol } from '@rserpool/pool-engine';
 import { until } from '@rserpool/testkit/until';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import type { Log, ServedSession, Session, SessionOptions } from '../src/index.ts';
 import { deferred, never } from '../src/waiting.ts';
 import { newUser, startElement, startRegistrar } from './world.ts';
@@ -158,21 +158,6 @@ describe('a crash', () => {
     expect(await crashAfter(0)).toEqual([]);
   });
 });
-
-test.each([
-  [{}, 1],
-  [{ cookies: 'plain' }, 0],
-  [{ cookies: { keys: new Map([[1, Buffer.alloc(32, 7)]]), sealingKeyId: 1 } }, 0],
-] as const)(
-  'with RSERPOOL_KEY and the options %o, a server warns %i times',
-  async (options, warningCount) => {
-    vi.stubEnv('RSERPOOL_KEY', 'ab'.repeat(32));
-    onTestFinished(() => void vi.unstubAllEnvs());
-    const { served, warnings } = await startPool({ serve: () => undefined, ...options });
-    for (const state of [1, 2]) served.saveState(Uint8Array.of(state));
-    expect(warnings('state key ignored')).toHaveLength(warningCount);
-  },
-);
 
 test.each<[string, (session: Session) => Promise<unknown[]>]>([
   ["a new 'disconnect' listener", (session) => once(session, 'disconnect')],

@@ -65,6 +65,7 @@ async function startPool({ transport, client, server }: Setting) {
     const element = await PoolElement.register({
       ...options,
       commits: false,
+      cookies: 'plain',
       serve: (session) => serve(session),
     });
     onTestFinished(() => element.abort());

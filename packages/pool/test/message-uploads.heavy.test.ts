@@ -264,9 +264,8 @@ test.each(['session', 'served'] as const)(
 );
 
 test.each([
-  [65_524, {}],
+  [65_524, { cookies: 'plain' as const }],
   [65_464, { cookies }],
-  [65_452, { cookies: { ...cookies, encrypt: true } }],
 ])('the largest state has %i bytes, as its error says', async (maxBytes, options) => {
   const { served } = await startPool(options);
   served.saveState(new Uint8Array(maxBytes));

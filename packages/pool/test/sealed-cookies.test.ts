@@ -22,7 +22,26 @@ function sealOf(options: Partial<SealedCookiesOptions> = {}): SealedCookies {
   });
 }
 
-const seals = fc.constantFrom(sealOf(), sealOf({ encrypt: true }));
+/** A cookie that is only signed, as the diagram describes it. */
+function signedCookie(): Uint8Array {
+  const header =
+    '\xc5\x01\x01\x01' +
+    '\x01\x23\x45\x67\x89\xab\xcd\xef' +
+    '\0\0\0\0\0\0\0\x07' +
+    '\0\0\x01\x8b\xcf\xe5\x68\0';
+  const content = Buffer.from(`${header}<PP-TD1>1234`, 'latin1');
+  const signingKey = createHmac('sha256', poolKey).update('rserpool state cookie signature').digest();
+  const tag = createHmac('sha256', signingKey).update('\0\x0cPingPongPool').update(content).digest();
+  return Uint8Array.of(...content, ...tag);
+}
+
+const cookieOfEachForm = [
+  signedCookie(),
+  sealOf().seal(state, pool, order),
+  sealOf().sealCompact(state, pool, order),
+];
+const ways = fc.constantFrom('seal' as const, 'sealCompact' as const);
+const seal = sealOf();
 const states = fc.uint8Array({ maxLength: 300 });
 const handles = fc.uint8Array({ minLength: 1, maxLength: 64 }).map(poolHandleFromBytes);
 const orders: fc.Arbitrary<CookieOrder> = fc.record({
@@ -32,27 +51,16 @@ const orders: fc.Arbitrary<CookieOrder> = fc.record({
 
 describe('the format', () => {
   it('is, signed, what the diagram says', () => {
-    const header =
-      '\xc5\x01\x01\x01' +
-      '\x01\x23\x45\x67\x89\xab\xcd\xef' +
-      '\0\0\0\0\0\0\0\x07' +
-      '\0\0\x01\x8b\xcf\xe5\x68\0';
-    const content = Buffer.from(`${header}<PP-TD1>1234`, 'latin1');
-    const signingKey = createHmac('sha256', poolKey).update('rserpool state cookie signature').digest();
-    const tag = createHmac('sha256', signingKey).update('\0\x0cPingPongPool').update(content).digest();
-    expect(Buffer.from(sealOf().seal(state, pool, order))).toEqual(Buffer.concat([content, tag]));
+    expect(seal.open(signedCookie(), pool)).toEqual({ ok: true, state, origin: { ...order, issuedAtMs } });
   });
 
-  it('costs 60 bytes signed and 72 bytes encrypted', () => {
-    expect(sealOf().seal(state, pool, order)).toHaveLength(state.length + 60);
-    expect(sealOf({ encrypt: true }).seal(state, pool, order)).toHaveLength(state.length + 72);
+  it('costs 72 bytes, or 60 if it is compact', () => {
+    expect(seal.seal(state, pool, order)).toHaveLength(state.length + 72);
+    expect(seal.sealCompact(state, pool, order)).toHaveLength(state.length + 60);
   });
 
-  it('hides the state when encrypted, and never seals alike', () => {
-    const seal = sealOf({ encrypt: true });
-    const cookies = [seal.seal(state, pool, order), seal.seal(state, pool, order)].map((cookie) =>
-      Buffer.from(cookie),
-    );
+  it.each(['seal', 'sealCompact'] as const)('hides the state, and never seals alike: %s', (way) => {
+    const cookies = [1, 2].map(() => Buffer.from(seal[way](state, pool, order)));
     expect(cookies[0]?.includes('<PP-TD1>')).toBe(false);
     expect(cookies[0]?.subarray(28)).not.toEqual(cookies[1]?.subarray(28));
   });
@@ -62,20 +70,20 @@ describe('the format', () => {
 describe('sealed cookies', () => {
   it('open to what was sealed', () => {
     fc.assert(
-      fc.property(seals, states, handles, orders, (seal, sealed, handle, sealedOrder) => {
-        const opened = seal.open(seal.seal(sealed, handle, sealedOrder), handle);
+      fc.property(ways, states, handles, orders, (way, sealed, handle, sealedOrder) => {
+        const opened = seal.open(seal[way](sealed, handle, sealedOrder), handle);
         expect(opened).toEqual({ ok: true, state: sealed, origin: { ...sealedOrder, issuedAtMs } });
       }),
     );
   });
 
   it('carry the largest state that fits', () => {
-    for (const [seal, overheadBytes] of [
-      [sealOf(), 60],
-      [sealOf({ encrypt: true }), 72],
+    for (const [way, overheadBytes] of [
+      ['sealCompact', 60],
+      ['seal', 72],
     ] as const) {
       const largest = nodeCookieCrypto.randomBytes(maxCookieBytes - overheadBytes);
-      const cookie = seal.seal(largest, pool, order);
+      const cookie = seal[way](largest, pool, order);
       expect(cookie).toHaveLength(maxCookieBytes);
       const opened = seal.open(cookie, pool);
       expect(opened.ok && nodeCookieCrypto.equal(opened.state, largest)).toBe(true);
@@ -83,8 +91,7 @@ describe('sealed cookies', () => {
   });
 
   it('are refused with any bit flipped', () => {
-    for (const seal of [sealOf(), sealOf({ encrypt: true })]) {
-      const cookie = seal.seal(state, pool, order);
+    for (const cookie of cookieOfEachForm) {
       for (let bit = 0; bit < cookie.length * 8; bit++) {
         const forged = cookie.slice();
         forged[bit >> 3] = (forged[bit >> 3] ?? 0) ^ (1 << (bit & 7));
@@ -94,8 +101,7 @@ describe('sealed cookies', () => {
   });
 
   it('are refused when cut off or lengthened anywhere', () => {
-    for (const seal of [sealOf(), sealOf({ encrypt: true })]) {
-      const cookie = seal.seal(state, pool, order);
+    for (const cookie of cookieOfEachForm) {
       for (let length = 0; length < cookie.length; length++) {
         expect(seal.open(cookie.slice(0, length), pool).ok, `first ${length} bytes`).toBe(false);
         expect(seal.open(cookie.slice(-length), pool).ok && length > 0, `last ${length} bytes`).toBe(false);
@@ -106,9 +112,9 @@ describe('sealed cookies', () => {
 
   it('are refused by another pool, also one whose handle runs into the cookie', () => {
     fc.assert(
-      fc.property(seals, states, handles, handles, (seal, sealed, handle, otherHandle) => {
+      fc.property(ways, states, handles, handles, (way, sealed, handle, otherHandle) => {
         fc.pre(handle !== otherHandle);
-        expect(seal.open(seal.seal(sealed, handle, order), otherHandle)).toEqual({
+        expect(seal.open(seal[way](sealed, handle, order), otherHandle)).toEqual({
           ok: false,
           reason: 'forged',
         });
@@ -130,7 +136,6 @@ describe('sealed cookies', () => {
   });
 
   it('say why they are refused', () => {
-    const seal = sealOf();
     const cookie = seal.seal(state, pool, order);
     expect(seal.open(cookie.with(0, 0), pool)).toEqual({ ok: false, reason: 'malformed' });
     expect(seal.open(cookie.with(1, 2), pool)).toEqual({ ok: false, reason: 'unknown-version' });
@@ -139,12 +144,6 @@ describe('sealed cookies', () => {
     expect(seal.open(cookie.with(30, 2), pool)).toEqual({ ok: false, reason: 'forged' });
     expect(seal.open(state, pool)).toEqual({ ok: false, reason: 'malformed' });
   });
-
-  it('opens both forms whichever it seals', () => {
-    const [signing, encrypting] = [sealOf(), sealOf({ encrypt: true })];
-    expect(signing.open(encrypting.seal(state, pool, order), pool).ok).toBe(true);
-    expect(encrypting.open(signing.seal(state, pool, order), pool).ok).toBe(true);
-  });
 });
 
 describe('a change', () => {
@@ -152,14 +151,14 @@ describe('a change', () => {
   const joined = (whole: Uint8Array, change: Uint8Array): Uint8Array =>
     Uint8Array.of(0xc5, 1, 3, 0, 0, 0, whole.length >> 8, whole.length & 0xff, ...whole, ...change);
   const later = { ...order, sequence: 8 };
-  const changeOf = (seal: SealedCookies, whole: Uint8Array, change = state): Uint8Array =>
+  const changeOf = (whole: Uint8Array, change = state): Uint8Array =>
     seal.sealChange(change, pool, later, whole.slice(-16));
 
   it('opens together with its whole state, and is the later one', () => {
     fc.assert(
-      fc.property(seals, states, states, (seal, sealed, change) => {
+      fc.property(states, states, (sealed, change) => {
         const whole = seal.seal(sealed, pool, order);
-        expect(seal.open(joined(whole, changeOf(seal, whole, change)), pool)).toEqual({
+        expect(seal.open(joined(whole, changeOf(whole, change)), pool)).toEqual({
           ...{ ok: true, state: sealed, change },
           origin: { ...later, issuedAtMs },
         });
@@ -167,14 +166,11 @@ describe('a change', () => {
     );
   });
 
-  it.each([
-    ['signed', sealOf()],
-    ['encrypted', sealOf({ encrypt: true })],
-  ])('is refused with anything else: %s', (_, seal) => {
+  it('is refused with anything else', () => {
     const whole = seal.seal(state, pool, order);
     const other = seal.seal(state.toReversed(), pool, order); // of another server, with the same number
-    const change = changeOf(seal, whole);
-    const tagBytes = seal.seal(state, pool, order).length === state.length + 60 ? 32 : 16;
+    const change = changeOf(whole);
+    const tagBytes = 16;
     const withName = [change.slice(0, -tagBytes), whole.slice(-16), change.slice(-tagBytes)];
     const wrong = {
       'another whole state': joined(other, change),
@@ -227,12 +223,12 @@ describe('keys', () => {
 describe('age', () => {
   it('is limited when wanted, by the wall clock', () => {
     let nowMs = issuedAtMs;
-    const seal = sealOf({ wallClockMs: () => nowMs, maxAgeMs: 60_000 });
-    const cookie = seal.seal(state, pool, order);
+    const strict = sealOf({ wallClockMs: () => nowMs, maxAgeMs: 60_000 });
+    const cookie = strict.seal(state, pool, order);
     nowMs += 60_000;
-    expect(seal.open(cookie, pool).ok).toBe(true);
+    expect(strict.open(cookie, pool).ok).toBe(true);
     nowMs += 1;
-    expect(seal.open(cookie, pool)).toEqual({ ok: false, reason: 'expired' });
+    expect(strict.open(cookie, pool)).toEqual({ ok: false, reason: 'expired' });
   });
 
   it('does not matter otherwise, nor does a clock that is behind', () => {

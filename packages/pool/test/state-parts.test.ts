@@ -107,7 +107,7 @@ describe('a state in parts', () => {
     expect(saving({ public: new Uint8Array(70_000) })).toThrow('64 KiB, got 70000 bytes');
     const keyless = await start(undefined, 'plain');
     expect(() => keyless.served().saveState({ private: title })).toThrow(
-      "[invalid-argument] a state in parts needs keys: set the option 'cookies'",
+      "[invalid-argument] a state in parts needs a state key, but this server has cookies: 'plain'",
     );
   });
 });

@@ -35,7 +35,7 @@ export async function startRegistrar(options: RegistrarOptions = {}): Promise<Re
 
 export type ElementOptions = Omit<PoolElementOptions, 'pool'> & { readonly pool?: string };
 
-/** A server on a free port, which the end of the test stops. Its `serve` has no commits unless the options say so. */
+/** A server on a free port, which the end of the test stops. Its `serve` has no commits, and plain cookies, unless the options say otherwise. */
 export async function startElement(
   registrars: readonly Registrar[],
   options: ElementOptions,
@@ -45,6 +45,7 @@ export async function startElement(
     registrars: registrars.map(({ asapAddress }) => asapAddress),
     deregistrationTimeoutMs: 500,
     ...(options.serve && { commits: false }),
+    ...(options.serve && options.key === undefined && { cookies: 'plain' }),
     ...quickClient,
     ...options,
   });

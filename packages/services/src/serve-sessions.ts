@@ -1,6 +1,7 @@
 import { type Log, type Policy, PoolElement, type ServedSession } from '@rserpool/pool';
 import type { PolicyModule, PoolElementOptions } from '@rserpool/pool';
 import { PolicyReporter, consoleLog } from '@rserpool/pool/internal';
+import { serviceCookies } from './service-cookies.ts';
 
 /** Options of every service. */
 export type ServiceOptions = Omit<
@@ -30,6 +31,7 @@ export async function serveSessions(
   const load = new SessionLoad(policyModule ?? options.policy ?? defaultPolicy, maxSessions, 1, options.log);
   const element = await PoolElement.register({
     ...options,
+    cookies: serviceCookies(options),
     policy: load.policy,
     maxSessions,
     commits: false,

@@ -181,7 +181,6 @@ export class Site {
         '--json',
         '--cookie-keys',
         join(folder, 'cookie-keys.txt'),
-        '--cookie-encrypt',
       ];
       for (const service of services)
         this.#add('server', service, host, () => (service === 'ping-pong' ? pingPong : ['server.js']));

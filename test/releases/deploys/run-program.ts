@@ -36,7 +36,14 @@ export async function runProgram(program: Program, setting: Setting): Promise<st
   });
   const network = { ...common, registrars: [registrar.asapAddress] };
   const { processingTimeoutMs }: Ending = endings[program.ending];
-  const options = { ...network, pool: 'rows', timeoutMs: 90_000, commits: false, serve: run.serve };
+  const options = {
+    ...network,
+    pool: 'rows',
+    timeoutMs: 90_000,
+    commits: false,
+    cookies: 'plain' as const,
+    serve: run.serve,
+  };
   await using first = await setting.server.PoolElement.register({ ...options, processingTimeoutMs });
   await using user = new setting.client.PoolUser(network);
   const { resend }: ClientKind = clients[program.client];

@@ -145,8 +145,8 @@ export const serveCommand = defineCommand({
       'use two networks: if one fails, associations continue over the other',
     ],
     [
-      'serve ping-pong --cookie-keys pool-keys.txt --cookie-encrypt',
-      'sign and encrypt state cookies; to make a key: echo 1:$(openssl rand -hex 32) > pool-keys.txt',
+      'serve ping-pong --cookie-keys pool-keys.txt',
+      'encrypt state cookies; to make a key: echo 1:$(openssl rand -hex 32) > pool-keys.txt',
     ],
     [
       'serve echo --tls-certificate pe1.pem --tls-key pe1.key --tls-ca pool-ca.pem',

@@ -1,38 +1,37 @@
 import { type CookieKeys, type Log, readTextFile, WatchedFiles } from '@rserpool/pool';
 import { describeText } from '@rserpool/pool/internal';
 import { readKeyFile, wrongOption } from './option-file.ts';
-import { duration, flag, inGroup, integer, type SettingValues, text } from './setting.ts';
+import { duration, inGroup, integer, type SettingValues, text } from './setting.ts';
 
 /** How an element protects the state cookies that it stores at its users (RFC 5352 section 3.8). */
 export const cookieSettings = inGroup('State cookies', {
   cookieKeys: text(
     '<file>',
-    'sign state cookies with these keys. All servers of a pool need the same file: ' +
+    'encrypt state cookies with these keys (default: the state key of --credential, or else plain cookies as in RSPLIB). All servers of a pool need the same file: ' +
       'each line is name:hex, with a name from 0 to 255 and at least 32 bytes',
   ),
   cookieSealingKey: integer(
     '<name>',
-    'key that signs new cookies (default: the first); all keys are accepted',
+    'key that encrypts new cookies (default: the first); all keys are accepted',
     {
       min: 0,
       max: 255,
     },
   ),
-  cookieEncrypt: flag('also encrypt state cookies, so that clients cannot read them'),
   cookieMaxAge: duration('<seconds>', 'refuse older cookies', { minMs: 0, defaultText: 'accept any age' }),
 });
 
 /**
- * Converts {@link cookieSettings} to options of the library; undefined for plain cookies.
+ * Converts {@link cookieSettings} to options of the library; undefined without a key file.
  * @throws CommandError usage
  */
 export function cookieOptions(
   values: SettingValues<typeof cookieSettings>,
   read: typeof readTextFile = readTextFile,
 ): CookieKeys | undefined {
-  const { cookieKeys, cookieSealingKey, cookieEncrypt, cookieMaxAge } = values;
+  const { cookieKeys, cookieSealingKey, cookieMaxAge } = values;
   if (cookieKeys === undefined) {
-    if (cookieEncrypt || cookieSealingKey !== undefined || cookieMaxAge !== undefined)
+    if (cookieSealingKey !== undefined || cookieMaxAge !== undefined)
       throw wrongOption('--cookie-keys', 'expected a key file, because another --cookie-* option is set');
     return undefined;
   }
@@ -59,7 +58,6 @@ export function cookieOptions(
   return {
     keys,
     sealingKeyId,
-    encrypt: cookieEncrypt,
     ...(cookieMaxAge === undefined ? {} : { maxAgeMs: cookieMaxAge }),
   };
 }

@@ -1,5 +1,5 @@
 // Settings that no longer exist. As a flag or a variable, each is an error. A stored configuration file must still open, so an
-// entry that had no effect is ignored.
+// entry that had no effect, or whose effect is now the default, is ignored.
 import { badReportsAdvice, readVariable, variableName } from '@rserpool/pool/internal';
 import { compatibilityAdvice } from '@rserpool/transport';
 import { type Command, Option } from 'commander';
@@ -14,7 +14,7 @@ interface RetiredSetting {
   readonly advice: string;
   /** Other commands still read the variable of this name. */
   readonly ignoresEnvironment?: boolean;
-  /** Default: it had none. */
+  /** Whether ignoring it would change a result. Default: no. */
   readonly hadEffect?: (command: Command) => boolean;
 }
 
@@ -26,6 +26,11 @@ const retiredSettings: readonly RetiredSetting[] = [
     hadEffect: ({ options }) => options.some(({ long }) => long === '--timing'),
   },
   { name: 'max-bad-reports', command: 'registrar', advice: badReportsAdvice },
+  {
+    name: 'cookie-encrypt',
+    command: 'serve',
+    advice: 'removed in 1.0. Remove it; --cookie-keys always encrypts, and signed cookies still open.',
+  },
   {
     name: 'profile',
     command: 'decode',
@@ -75,7 +80,7 @@ export function withoutRetiredEntries(
     content: Object.fromEntries(others),
     warnings: found.map(
       ({ name }) =>
-        `${path}: ${name}: removed in 1.0, and ignored because it had no effect here. Remove the entry.`,
+        `${path}: ${name}: removed in 1.0, and ignored because it is not needed here. Remove the entry.`,
     ),
   };
 }

@@ -130,7 +130,7 @@ describe('a saved session', () => {
     session.send({ ...message('b'), position: 2 });
     expect([stateIn(session.saved), session.position]).toEqual(['a', 1]);
     world.clock.runFor(1_000);
-    expect(user.events).toEqual(['open 3', 'cookie 62']);
+    expect(user.events).toEqual(['open 3', 'cookie 74']);
     expect(servers.map(({ received }) => received)).toEqual([[], [], ['b']]);
     expect([stateIn(session.saved), session.position, session.isSavedStateRefused]).toEqual(['ab', 2, false]);
     expect(world.reports).toEqual([]);

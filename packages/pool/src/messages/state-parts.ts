@@ -53,7 +53,7 @@ export function cappedParts(parts: StateParts): StateParts {
 }
 
 export function stateTooLarge(sizeBytes: number): RSerPoolError {
-  const text = `session state: expected what fits into a cookie of 64 KiB, got ${sizeBytes} bytes; the maximum is 65,524 bytes, 65,464 if signed, 65,452 if encrypted, and less in parts; store large data elsewhere, and keep only its id in the state`;
+  const text = `session state: expected what fits into a cookie of 64 KiB, got ${sizeBytes} bytes; the maximum is 65,464 bytes, less in parts, and 65,524 with cookies: 'plain'; store large data elsewhere, and keep only its id in the state`;
   return new RSerPoolError(ErrorCode.invalidArgument, text);
 }
 

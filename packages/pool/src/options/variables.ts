@@ -3,7 +3,7 @@ import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 
 /** The settings whose absence can leave a process more open than any of their values, by their names on the command line. */
 const guards =
-  /^(access|allow|allow-drain|require-label|scope|sign|(slurm-)?credential|token(-file)?|tls(-.+)?|sip-tls-(certificate|key)|cookie-(encrypt|max-age)|(.+-)?keys?)$/;
+  /^(access|allow|allow-drain|require-label|scope|sign|(slurm-)?credential|token(-file)?|tls(-.+)?|sip-tls-(certificate|key)|cookie-max-age|(.+-)?keys?)$/;
 
 /**
  * Whether a setting protects something and has no value. Templates leave such gaps, and a secret that a template has lost must

@@ -1,42 +1,79 @@
-import type { CookieSeal, Host } from '@rserpool/pool-engine';
-import { stateKeys } from './state-key-text.ts';
-import { cookieSeal } from './pool-element-options.ts';
+import { plainCookies } from '@rserpool/pool-engine';
+import type { CookieSeal } from '@rserpool/pool-engine';
+import { sealedHeaderOf } from '@rserpool/pool-engine/internal';
+import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+import { cookieKeysCheck, cookieSeal } from './cookie-keys.ts';
+import type { CookieKeys } from './cookie-keys.ts';
 import type { PoolElementOptions } from './pool-element-options.ts';
-import type { Network } from '../network/network.ts';
+import { StateKeySource } from './state-key-source.ts';
+import { noKey } from './state-key-text.ts';
 
 type Seals = readonly [CookieSeal, ...CookieSeal[]];
 
-/** Protects an element's cookies as its option says, or else with the state key of its credential. @throws RSerPoolError invalid-argument */
-export function elementSeal(options: PoolElementOptions, { security, host }: Network): CookieSeal {
-  const { cookies, environment, pool } = options;
-  if (typeof cookies === 'function') return renewedSeal(cookies, (keys) => [cookieSeal(keys)]);
+/**
+ * Protects an element's cookies as the option `cookies` says, or else with its state keys.
+ * @param credentialKeys returns the present keys of the element's credential
+ * @throws RSerPoolError invalid-argument
+ */
+export function elementSeal(
+  options: PoolElementOptions,
+  credentialKeys: () => string | undefined,
+): CookieSeal {
+  const { cookies, key, pool } = options;
+  if (key !== undefined && cookies !== undefined)
+    throw invalidArgument(
+      "key: the option 'cookies' also says how to protect the state; remove one of the two",
+    );
+  // An element with `service` has no sessions, so it must not fail for a variable that it does not need.
+  if (cookies === 'plain' || options.service !== undefined) return onlyPlainCookies;
+  if (typeof cookies === 'function')
+    return renewedSeal(cookies, (keys) => [cookieSeal(cookieKeysCheck(keys, 'cookies()') as CookieKeys)]);
   if (cookies !== undefined) return cookieSeal(cookies);
-  if (security.stateKey === undefined) {
-    const ignoresKey = environment !== false && Boolean(process.env['RSERPOOL_KEY']);
-    return ignoresKey ? plainSealWithWarning(host, pool) : cookieSeal();
-  }
-  return renewedSeal(
-    () => String(security.stateKey),
-    (text) => {
-      const [first, ...others] = stateKeys(text);
-      return [first.seal, ...others.map(({ seal }) => seal)];
-    },
-  );
+
+  const source = new StateKeySource(options, 'credential');
+  if (key !== undefined && source.listsNoKey)
+    throw invalidArgument("key: 'none' is only for RPC; remove it, and convert plain tokens with sealToken");
+  const keysNow = (): StateKeySource['keys'] => {
+    source.renew(credentialKeys() ?? '');
+    return source.keys;
+  };
+  return renewedSeal(keysNow, ([first, ...others]) => {
+    if (source.isKeyless) return [keylessSeal(pool, source)];
+    // RSERPOOL_KEY may list `none` for an RPC server of the same process. Here it would only admit forgeries.
+    const secret = others.filter(({ fingerprint }) => fingerprint !== noKey);
+    return [first.seal, ...secret.map(({ seal }) => seal)];
+  });
 }
 
-/** Warns at the first cookie. Using the key instead would refuse the plain cookies of running sessions during a deploy. */
-function plainSealWithWarning(host: Host, pool: string): CookieSeal {
-  const plain = cookieSeal();
-  const text =
-    "RSERPOOL_KEY applies only to RPC, so clients can read and forge this server's state; give it a credential, or the option 'cookies' (--cookie-keys)";
-  let hasWarned = false;
+/** Refuses sealed cookies, whose bytes are not a state. So it must not issue one that looks like them. */
+const onlyPlainCookies: CookieSeal = {
+  seal(state, pool, order) {
+    if (sealedHeaderOf(state) === undefined) return plainCookies.seal(state, pool, order);
+    throw invalidArgument(
+      "session state: it begins like an encrypted cookie, which servers with cookies: 'plain' refuse; put another byte in front of it",
+    );
+  },
+  open: (cookie, pool) =>
+    sealedHeaderOf(cookie) === undefined
+      ? plainCookies.open(cookie, pool)
+      : { ok: false, reason: 'unknown-key' },
+};
+
+/** A server needs no key until it saves a state. */
+function keylessSeal(pool: string, source: StateKeySource): CookieSeal {
+  const seal = (): never => {
+    throw invalidArgument(
+      `key: pool '${pool}' encrypts the state that its clients hold, so all its servers need the same secret key. ${source.advice}. ` +
+        "For RSPLIB, or while the pool has servers or tokens of 0.8.0 without keys, set cookies: 'plain' instead; clients can then read and forge their state",
+    );
+  };
   return {
-    ...plain,
-    seal(...cookie) {
-      if (!hasWarned) host.log('warn', 'state key ignored', { text, pool });
-      hasWarned = true;
-      return plain.seal(...cookie);
-    },
+    seal,
+    sealParts: seal,
+    open: (cookie) => ({
+      ok: false,
+      reason: sealedHeaderOf(cookie) === undefined ? 'malformed' : 'unknown-key',
+    }),
   };
 }
 
@@ -64,4 +101,8 @@ function renewedSeal<Keys>(keysNow: () => Keys, sealsOf: (keys: Keys) => Seals):
       );
     },
   };
+}
+
+function invalidArgument(text: string): RSerPoolError {
+  return new RSerPoolError(ErrorCode.invalidArgument, text);
 }

@@ -16,13 +16,11 @@ type Sessions = ReadonlySet<ServedSession>;
 
 /** For the state keys of a credential, whose files announce their changes. */
 export function followCredentialKeys(security: Security, seal: CookieSeal, sessions: Sessions): void {
-  let keys = security.stateKey;
   let previous = seal.current?.();
   security.on('change', () => {
-    if (security.stateKey === keys) return;
-    keys = security.stateKey;
-    resealAll(sessions, previous);
-    previous = keys === undefined ? undefined : seal.current?.();
+    const current = seal.current?.();
+    if (current !== previous) resealAll(sessions, previous);
+    previous = current;
   });
 }
 

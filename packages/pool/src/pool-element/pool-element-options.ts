@@ -1,6 +1,4 @@
-import { SealedCookies, plainCookies } from '@rserpool/pool-engine';
-import type { CookieSeal, PoolElementEngineOptions, SealedCookiesOptions } from '@rserpool/pool-engine';
-import { messageOf } from '@rserpool/runtime';
+import type { PoolElementEngineOptions } from '@rserpool/pool-engine';
 import type { Labels, Policy } from '@rserpool/wire';
 import { parseServiceAddress } from '../network/address.ts';
 import {
@@ -25,15 +23,13 @@ import type { HealthCheckOptions } from './health-check.ts';
 import { probesCheck } from '../http/probe-options.ts';
 import type { ProbeOptions } from '../http/probe-options.ts';
 import { checkLabels } from '../options/labels.ts';
-import { nodeCookieCrypto } from './node-cookie-crypto.ts';
+import { cookieKeysCheck } from './cookie-keys.ts';
+import type { CookieKeys } from './cookie-keys.ts';
 import { policy } from '../options/policy.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import type { ServedSession } from './served-session.ts';
 import { policyModuleCheck } from '../policies/policy-module.ts';
 import type { PolicyModule } from '../policies/policy-module.ts';
-
-/** Keys that protect state cookies. All elements of a pool need the same keys. */
-export type CookieKeys = Pick<SealedCookiesOptions, 'keys' | 'sealingKeyId' | 'encrypt' | 'maxAgeMs'>;
 
 /** Addresses of a pool element behind port forwarding. */
 export interface AdvertisedAddresses {
@@ -154,10 +150,15 @@ export interface PoolElementOptions
    */
   readonly healthy?: (() => boolean | Promise<boolean>) | undefined;
   /**
-   * The state keys that sign, and optionally encrypt, the cookies of sessions, or a function that returns the current state keys. With
-   * 'plain', cookies have no protection: clients can read and forge them, and RSPLIB's servers can read them. With `resumable`, the function is
-   * also called every second while there are sessions, so that idle ones get a new sealing key. Default: the state key of the credential,
-   * or else 'plain'.
+   * The state key, which encrypts the cookies and tokens that clients hold: 64 hexadecimal digits, as `openssl rand -hex 32` prints them.
+   * All servers of the pool need the same state key. To replace it, give all servers `old,new`, then `new,old`, then `new`. Without one,
+   * saving a state throws. Default: the file `state.key` of the credential, or else RSERPOOL_KEY. If there are both, the keys of both decrypt.
+   */
+  readonly key?: string | undefined;
+  /**
+   * In place of `key`: state keys by their id, or a function that returns the current ones. With `resumable`, the function is also called
+   * every second while there are sessions, so that idle ones get a new sealing key. With 'plain', cookies have no protection: clients can
+   * read and forge them, and RSPLIB's servers can read them. Default: none.
    */
   readonly cookies?: 'plain' | CookieKeys | (() => CookieKeys) | undefined;
   /**
@@ -229,8 +230,9 @@ export const poolElementChecks: Checks<Omit<PoolElementOptions, 'commits' | 'res
   healthCheckTimeoutMs: number(1, ' of milliseconds'),
   healthCheckFailures: integer(1),
   healthCheckSuccesses: integer(1),
+  key: text,
   cookies: (value, what) =>
-    value === 'plain' || typeof value === 'function' ? value : cookieKeys(value, what),
+    value === 'plain' || typeof value === 'function' ? value : cookieKeysCheck(value, what),
   maxSessions: integer(1),
   reserveSessions: flag,
   idleTimeoutMs: milliseconds,
@@ -256,6 +258,7 @@ const sessionOptions = [
   'serve',
   'commits',
   'listen',
+  'key',
   'cookies',
   'maxSessions',
   'idleTimeoutMs',
@@ -313,25 +316,4 @@ export function checkPolicyOptions(options: PoolElementOptions): void {
       "nothing, since only a 'policyModule' reads it (remove it)",
       options.capacity,
     );
-}
-
-const cookieKeys = optionSet<CookieKeys>(
-  {
-    keys: check('a Map of keys by their id', (value) => value instanceof Map),
-    sealingKeyId: integer(0, 255),
-    encrypt: flag,
-    maxAgeMs: milliseconds,
-  },
-  ['keys', 'sealingKeyId'],
-);
-
-/** @throws RSerPoolError invalid-argument for unusable keys */
-export function cookieSeal(cookies: 'plain' | CookieKeys = 'plain'): CookieSeal {
-  if (cookies === 'plain') return plainCookies;
-  try {
-    return new SealedCookies({ ...cookies, crypto: nodeCookieCrypto, wallClockMs: () => Date.now() });
-  } catch (cause) {
-    const reason = messageOf(cause);
-    throw new RSerPoolError(ErrorCode.invalidArgument, `cookies: ${reason}`, { cause });
-  }
 }

@@ -122,7 +122,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       },
       host: network.host,
       poolHandle: poolHandle(options.pool),
-      seal: elementSeal(options, network),
+      seal: layer.seal ?? elementSeal(options, () => network.security.stateKey),
       isDraining: () => !this.#service.acceptsSessions,
       isSick: () => this.#service.sickness !== undefined,
       metrics: this.#metrics,

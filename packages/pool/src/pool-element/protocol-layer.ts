@@ -1,3 +1,4 @@
+import type { CookieSeal } from '@rserpool/pool-engine';
 import type { ElementDescription } from '@rserpool/wire';
 import type { MetricRegistry } from '../http/metric-registry.ts';
 import type { ElementService } from './element-service.ts';
@@ -18,6 +19,8 @@ export interface ProtocolLayer {
   isBusy(): boolean;
   /** The work for which a shutdown waits, even if its client has gone. */
   readonly lastingWork: ReadonlySet<Promise<unknown>>;
+  /** Replaces the element's seal, if the layer encrypts its cookies itself. */
+  readonly seal?: CookieSeal;
   /** Gets the new keys of a credential. A listener would not do, since the application can remove it. */
   readonly onStateKey: (text: string) => void;
   /** The server is to have probes, and does not listen yet. The layer adds its metrics. */

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import type { CookieSeal } from '@rserpool/pool-engine';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
-import { cookieSeal } from './pool-element-options.ts';
+import { cookieSeal } from './cookie-keys.ts';
 
 /** The fingerprint of a pool without a key, and the word for that key in a key list. */
 export const noKey = 'none';
@@ -54,6 +54,6 @@ function stateKey(key: Uint8Array, id: number, fingerprint: string): Key {
   return {
     fingerprint,
     bytes: key,
-    seal: cookieSeal({ keys: new Map([[id, key]]), sealingKeyId: id, encrypt: true }),
+    seal: cookieSeal({ keys: new Map([[id, key]]), sealingKeyId: id }),
   };
 }

@@ -43,6 +43,7 @@ test.each([
     const element = await PoolElement.register({
       pool: 'uploads',
       commits: true,
+      cookies: 'plain',
       serve,
       transport: 'tcp',
       registrars,

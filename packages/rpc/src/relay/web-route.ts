@@ -1,9 +1,8 @@
 import { PassThrough } from 'node:stream';
 import type { Writable } from 'node:stream';
 import { TransportError } from '@rserpool/pool-engine';
-import { isOwnHost } from '@rserpool/pool/internal';
+import { isOwnHost, makeKeyAdvice } from '@rserpool/pool/internal';
 import { requestType } from '../browser/protocol.ts';
-import { makeKeyAdvice } from '../server/state-keys.ts';
 import { ApiError } from './api-error.ts';
 import type { Caller, Callers } from './callers.ts';
 import { consumedBody, isNodeResponse, isRequest, mountingAdvice, mountingEvent } from './mounting.ts';

@@ -1,3 +1,4 @@
+import { plainCookies } from '@rserpool/pool-engine';
 import type { CallScheduler } from '@rserpool/rpc-engine';
 import type { PoolElement } from '@rserpool/pool';
 import type { ProtocolLayer } from '@rserpool/pool/internal';
@@ -25,6 +26,7 @@ export function callLayer({ service, scheduler, meter }: ServerParts, events: Se
     countForPolicy: () => (hasState ? scheduler.sessions.size : scheduler.activeCalls),
     isBusy: () => service.busy.runs > 0 || service.steps.work.size > 0,
     lastingWork: service.steps.work,
+    seal: plainCookies, // the engine of calls seals them itself
     onStateKey: events.onStateKey,
     onProbes(registry, element, sessions) {
       meter.addTo(registry, scheduler, sessions);

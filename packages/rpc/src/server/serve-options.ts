@@ -206,7 +206,6 @@ export const serveChecks: Checks<ServeOptions<object, unknown>> = {
   once: methodNames,
   readAhead: methodNames,
   migrate: callback,
-  key: text,
   maxTokenAgeMs: milliseconds,
   maxConcurrentCalls: number(1),
   maxQueuedCalls: number(0),

@@ -144,7 +144,6 @@ export async function startServer(
     ...pick(options, Object.keys(poolElementChecks) as (keyof ServeOptions & keyof PoolElementOptions)[]),
     pool,
     log,
-    cookies: 'plain', // the engine of calls seals them itself
     serve: (connection) =>
       serveCalls(connection, { ...engine, meter, hostName, invitesComparison }, drainTimeoutMs),
   };

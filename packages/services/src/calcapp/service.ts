@@ -1,6 +1,7 @@
 import { NodeHost, PoolElement, silent } from '@rserpool/pool';
 import type { Host, ServedSession } from '@rserpool/pool';
 import { defaultMaxSessions, SessionLoad } from '../serve-sessions.ts';
+import { serviceCookies } from '../service-cookies.ts';
 import type { ServiceOptions } from '../serve-sessions.ts';
 import { decodeJobMessage, encodeJobMessage } from './job-messages.ts';
 import { ServedJob } from './served-job.ts';
@@ -40,6 +41,7 @@ export async function serveCalcApp(options: CalcAppServiceOptions = {}): Promise
   const element = await PoolElement.register({
     ...others,
     pool,
+    cookies: serviceCookies(others),
     policy: load.policy,
     commits: false,
     serve: (session) => serveJob(session, shared, host),

@@ -60,11 +60,11 @@ export class StateKeys {
     return (this.#seals[key] ??= this.#newSeal({ sealing: key, accepted: [key] }));
   }
 
-  /** Its cookies are signed and not encrypted, so they need no random numbers. */
+  /** Its salts are zero, so that a seed always gives the same bytes. */
   #newSeal({ sealing, accepted }: KeyStep): CookieSeal {
     const idOf = (key: number): number => (this.delivery === 'reload-same-id' ? 7 : key);
     return new SealedCookies({
-      crypto: nodeCookieCrypto,
+      crypto: { ...nodeCookieCrypto, randomBytes: (lengthBytes) => new Uint8Array(lengthBytes) },
       keys: new Map(accepted.map((key) => [idOf(key), new Uint8Array(32).fill(key + 1)])),
       sealingKeyId: idOf(sealing),
       wallClockMs: this.#wallClockMs,

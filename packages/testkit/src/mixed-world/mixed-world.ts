@@ -139,21 +139,28 @@ export class MixedWorld {
   }
 }
 
-/** Nobody forges cookies here, and browsers have no HMAC without promises: a hash finds spoilt ones too. */
+function checksum(lengthBytes: number, ...parts: readonly Uint8Array[]): Uint8Array {
+  const stream = new RandomStream(0, parts.map((part) => String.fromCharCode(...part)).join(''));
+  return new Uint8Array(Uint32Array.from({ length: lengthBytes / 4 }, () => stream.nextUint32()).buffer);
+}
+
+const tagBytes = 16;
+
+/** Nobody reads or forges cookies here, and browsers have no cryptography without promises: a checksum finds spoilt ones too. */
 const worldCrypto: CookieCrypto = {
-  hmacSha256: (key, data) => {
-    const stream = new RandomStream(0, String.fromCharCode(...key, ...data));
-    return new Uint8Array(Uint32Array.from({ length: 8 }, () => stream.nextUint32()).buffer);
-  },
+  hmacSha256: (key, data) => checksum(32, key, data),
   equal: (left, right) => left.length === right.length && left.every((byte, at) => byte === right[at]),
   randomBytes: (lengthBytes) => new Uint8Array(lengthBytes),
-  encryptAes256Gcm: () => {
-    throw new Error('mixed world: cookies are only signed');
+  encryptAes256Gcm: (key, _nonce, additionalData, state) =>
+    Uint8Array.of(...state, ...checksum(tagBytes, key, additionalData, state)),
+  decryptAes256Gcm: (key, _nonce, additionalData, sealed) => {
+    const state = sealed.slice(0, -tagBytes);
+    const tag = checksum(tagBytes, key, additionalData, state);
+    return worldCrypto.equal(tag, sealed.subarray(-tagBytes)) ? state : undefined;
   },
-  decryptAes256Gcm: () => undefined, // spoilt: it says that it is encrypted
 };
 
-/** Signed cookies; their clock is the world's. */
+/** Sealed cookies; their clock is the world's. */
 export function sealOf({ clock }: PoolWorld, key = 1): CookieSeal {
   return new SealedCookies({
     crypto: worldCrypto,

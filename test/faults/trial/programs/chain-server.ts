@@ -9,10 +9,8 @@ import { rowPool, serveRows } from '../traffic/row-service.ts';
 import { printLog, workReporter } from './observed.ts';
 
 const [onChainWork, onRowWork] = [workReporter(chainPool), workReporter(rowPool)];
-const key = process.env['RSERPOOL_KEY']; // over TLS, the credential has the key
 const common = {
   commits: true,
-  cookies: key === undefined ? undefined : { keys: new Map([[1, Buffer.from(key, 'hex')]]), sealingKeyId: 1 },
   log: printLog,
   timeoutMs: patienceMs, // all registrars may be down
 };

@@ -80,6 +80,8 @@ export interface CookieSeal {
   /** The result is larger than {@link maxCookieBytes} if the state is too large. */
   seal(state: Uint8Array, poolHandle: PoolHandle, order: CookieOrder): Uint8Array;
   open(cookie: Uint8Array, poolHandle: PoolHandle): OpenedCookie;
+  /** As `seal`, but 12 bytes smaller and slower. Release 0.8.0 cannot open it, so it is only for a state that does not fit otherwise. */
+  sealCompact?(state: Uint8Array, poolHandle: PoolHandle, order: CookieOrder): Uint8Array;
   /**
    * As `seal`, for what has changed since another cookie. The user joins both. Undefined if changes cannot be sealed.
    * @param whole the name of the other cookie; the change fits to no other one
@@ -94,10 +96,20 @@ export interface CookieSeal {
   current?(): CookieSeal;
 }
 
-/**
- * The unsigned state, which anybody can forge. Only for trusted networks, and for services that exchange cookies with
- * RSPLIB's elements.
- */
+/** Seals a whole state. @returns undefined if it does not fit into a cookie */
+export function wholeCookie(
+  seal: CookieSeal,
+  state: Uint8Array,
+  poolHandle: PoolHandle,
+  label: CookieLabel,
+): Uint8Array | undefined {
+  const usual = seal.seal(state, poolHandle, label);
+  if (usual.length <= maxCookieBytes) return usual;
+  const compact = seal.sealCompact?.(state, poolHandle, label);
+  return compact !== undefined && compact.length <= maxCookieBytes ? compact : undefined;
+}
+
+/** Passes any bytes through, so anybody can read and forge them unless a layer above has sealed them. */
 export const plainCookies: CookieSeal = {
   seal: (state) => state.slice(),
   open: (cookie) => ({ ok: true, state: cookie.slice(), origin: undefined }),

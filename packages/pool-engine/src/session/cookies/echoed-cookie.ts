@@ -20,9 +20,10 @@ const keyAdvice =
   'check that all servers have the same state keys, and that none was removed while sessions or tokens needed it';
 
 const adviceOn: Readonly<Record<StateRefusal, string>> = {
-  malformed: `it is not a sealed cookie, so check that no server of the pool has 'plain' cookies, and that all have the same state keys`,
+  malformed:
+    "it is not encrypted, so it comes from RSPLIB, from a server with cookies: 'plain', or from one of 0.8.0 without keys; set cookies: 'plain' at all servers to keep such states, or convert stored tokens with sealToken",
   'unknown-version': 'a newer release has sealed it, so upgrade this server',
-  'unknown-key': keyAdvice,
+  'unknown-key': `${keyAdvice}; a server with cookies: 'plain' has none`,
   forged: keyAdvice,
   expired: "it is older than 'maxAgeMs', so raise that, or save the state more often",
   stale:

@@ -2,7 +2,7 @@ import type { PoolHandle } from '@rserpool/wire';
 import type { Host } from '../../port/host.ts';
 import { TransportError } from '../../port/transport-error.ts';
 import { ChangeBudget } from './change-budget.ts';
-import { maxCookieBytes } from './cookie-seal.ts';
+import { maxCookieBytes, wholeCookie } from './cookie-seal.ts';
 import type { CookieOrder, CookieSeal, StateParts } from './cookie-seal.ts';
 import { joinedHeaderBytes, nameOf, sameBytes } from './sealed-cookie-format.ts';
 
@@ -41,7 +41,8 @@ export class IssuedCookies {
 
   whole(state: Uint8Array): Uint8Array | undefined {
     const seal = this.#currentSeal;
-    return this.#issueWhole(seal.seal(state, this.#poolHandle, this.#nextOrder), seal, undefined);
+    const cookie = wholeCookie(seal, state, this.#poolHandle, this.#nextOrder);
+    return cookie && this.#issueWhole(cookie, seal, undefined);
   }
 
   change(change: Uint8Array): Uint8Array | undefined {
@@ -60,7 +61,7 @@ export class IssuedCookies {
     if (seal.sealParts === undefined)
       throw new TransportError(
         'invalid-argument',
-        "a state in parts needs keys: set the option 'cookies', or use a credential",
+        "a state in parts needs a state key, but this server has cookies: 'plain'; remove that option, and set 'key' or RSERPOOL_KEY",
       );
     const change = joins ? this.#changedParts(parts, seal) : undefined;
     if (change !== undefined) return change;

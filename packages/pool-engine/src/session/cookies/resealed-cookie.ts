@@ -1,14 +1,14 @@
 import type { PoolHandle } from '@rserpool/wire';
-import { maxCookieBytes } from './cookie-seal.ts';
+import { wholeCookie } from './cookie-seal.ts';
 import type { CookieLabel, CookieSeal } from './cookie-seal.ts';
-import { decodeHeader } from './sealed-cookie-format.ts';
+import { sealedHeaderOf } from './sealed-header.ts';
 
 /**
  * Seals a whole cookie's state again, with the current sealing key. The session, the sequence number and the date stay, so this does not
  * extend `maxAgeMs`.
  * @param cookie one that this server has issued or verified
  * @param previous the seal before the keys changed. After a rollback, only that opens the cookie.
- * @returns undefined if the cookie already has that key, no longer opens, or would become too large
+ * @returns undefined if the cookie already has that key, or no longer opens
  * @throws what the seal throws
  */
 export function resealedCookie(
@@ -18,8 +18,8 @@ export function resealedCookie(
   previous?: CookieSeal,
 ): Uint8Array | undefined {
   const current = seal.current?.() ?? seal;
-  const header = decodeHeader(cookie);
-  if (current.sealingKeyId === undefined || typeof header === 'string') return undefined;
+  const header = sealedHeaderOf(cookie);
+  if (current.sealingKeyId === undefined || header === undefined) return undefined;
   // The id of a credential's key is one byte of a hash, so in one rotation of 256 the old and the new key have the same.
   const hasCurrentId = header.keyId === current.sealingKeyId;
   if (hasCurrentId && (current === seal || current.open(cookie, pool).ok)) return undefined;
@@ -32,6 +32,5 @@ export function resealedCookie(
     sequence: header.sequence,
     datedMs: header.issuedAtMs,
   };
-  const resealed = current.seal(opened.state, pool, label);
-  return resealed.length <= maxCookieBytes ? resealed : undefined;
+  return wholeCookie(current, opened.state, pool, label);
 }

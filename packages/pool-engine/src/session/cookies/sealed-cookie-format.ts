@@ -27,12 +27,15 @@ import type { CookieOrigin } from './cookie-seal.ts';
  * :              Tag: 32 bytes (form 1) or 16 bytes (form 2)      :
  * +-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+
  *
- * Form 1, signed: the tag is HMAC-SHA-256 over the pool handle's length (16 bit), the pool handle, and all that stands
- * before the tag.
+ * Form 1, signed, is only read: the tag is HMAC-SHA-256 over the pool handle's length (16 bit), the pool handle, and all
+ * that stands before the tag.
  * Form 2, encrypted: the state and the tag are the output of AES-256-GCM; the additional data are the pool handle's length,
  * the pool handle, header and salt. The first 16 bytes of the salt go into the key, the other 12 are the nonce, so that
  * elements that share a pool key need not agree about nonces.
  * The pool handle is not in the cookie: one for another pool has the wrong tag.
+ *
+ * Version 3, compact, is form 2 without the 12 bytes of the nonce, which are zero. Each such cookie has a new salt, and so a key of
+ * its own. It is as small as form 1, so every state that was signed can be saved again.
  *
  * A change (0x80 is added to the form) has only what is different from another cookie, the whole one. Its tag also covers the last 16 bytes of
  * the whole cookie, behind everything else, so it fits to no other one.
@@ -60,6 +63,7 @@ export const joinedHeaderBytes = 8;
 
 export const magic = 0xc5;
 const version = 1;
+export const compactVersion = 3;
 
 export interface SealedCookieHeader extends CookieOrigin {
   readonly form: number;

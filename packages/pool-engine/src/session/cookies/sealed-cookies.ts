@@ -20,6 +20,7 @@ import {
 import type { SealedBytes } from './parted-cookie-format.ts';
 import {
   changeForm,
+  compactVersion,
   concatenate,
   cookieForm,
   decodeHeader,
@@ -74,11 +75,6 @@ export interface SealedCookiesOptions {
   readonly keys: ReadonlyMap<number, Uint8Array>;
   /** The id of the state key that seals new cookies. */
   readonly sealingKeyId: number;
-  /**
-   * Hides the state from the client and the network. Servers open signed and encrypted cookies alike. Default: false, so cookies are only
-   * signed.
-   */
-  readonly encrypt?: boolean;
   /** Milliseconds since 1970. */
   readonly wallClockMs: () => number;
   /** Older cookies are refused. Leave a margin, because the clocks of servers may differ. Default: no limit. */
@@ -90,6 +86,7 @@ const minKeyBytes = 32;
 const cookiesOfSalt = 2 ** 20;
 const maxDerivedKeys = 1_024;
 const noBytes = new Uint8Array(0);
+const compactNonce = new Uint8Array(saltBytes - keySaltBytes);
 
 type Refused = Extract<OpenedCookie, { ok: false }>;
 type OpenedPart = Refused | { readonly ok: true; readonly state: Uint8Array; readonly origin: CookieOrigin };
@@ -102,7 +99,7 @@ interface PoolKey {
 }
 
 /**
- * Cookies that are signed, and optionally encrypted, with a key that all elements of the pool share.
+ * Cookies that are encrypted and authenticated with a key that all elements of the pool share. It also opens those that are only signed.
  * @throws RangeError when the keys are unusable
  */
 export class SealedCookies implements CookieSeal {
@@ -130,15 +127,24 @@ export class SealedCookies implements CookieSeal {
   }
 
   seal(state: Uint8Array, poolHandle: PoolHandle, order: CookieOrder): Uint8Array {
-    return this.#seal(state, poolHandle, order, undefined);
+    return this.#encrypt(this.#header(order, undefined), state, poolHandle, noBytes);
+  }
+
+  sealCompact(state: Uint8Array, poolHandle: PoolHandle, order: CookieOrder): Uint8Array {
+    const { crypto } = this.#options;
+    const keySalt = crypto.randomBytes(keySaltBytes);
+    const front = concatenate(this.#header(order, undefined, compactVersion), keySalt);
+    const key = this.#derive(this.#sealingKey, keySalt);
+    const additionalData = concatenate(poolPrefix(poolHandle), front);
+    return concatenate(front, crypto.encryptAes256Gcm(key, compactNonce, additionalData, state));
   }
 
   sealChange(change: Uint8Array, poolHandle: PoolHandle, order: CookieOrder, whole: Uint8Array): Uint8Array {
-    return this.#seal(change, poolHandle, order, whole);
+    return this.#encrypt(this.#header(order, whole), change, poolHandle, whole);
   }
 
   sealParts(parts: ChangedParts, poolHandle: PoolHandle, order: CookieOrder, whole?: Uint8Array): Uint8Array {
-    const header = this.#header(cookieForm.encrypted, order, whole, partedVersion);
+    const header = this.#header(order, whole, partedVersion);
     const signed = encodeSigned(parts.immutable, parts.private !== undefined);
     const front = concatenate(header, signed);
     const cookie = this.#encrypt(front, parts.private ?? noBytes, poolHandle, whole ?? noBytes);
@@ -166,26 +172,11 @@ export class SealedCookies implements CookieSeal {
     return change === undefined ? first : { ...last, state: first.state, change: last.state };
   }
 
-  #seal(
-    state: Uint8Array,
-    poolHandle: PoolHandle,
-    order: CookieOrder,
-    whole: Uint8Array | undefined,
-  ): Uint8Array {
-    const { crypto, encrypt = false } = this.#options;
-    const header = this.#header(encrypt ? cookieForm.encrypted : cookieForm.signed, order, whole);
-    const name = whole ?? noBytes;
-    if (encrypt) return this.#encrypt(header, state, poolHandle, name);
-    const content = concatenate(header, state);
-    const signed = concatenate(poolPrefix(poolHandle), content, name);
-    return concatenate(content, crypto.hmacSha256(this.#sealingKey.signing, signed));
-  }
-
-  #header(form: number, order: CookieLabel, whole: Uint8Array | undefined, version?: number): Uint8Array {
+  #header(order: CookieLabel, whole: Uint8Array | undefined, version?: number): Uint8Array {
     const header = {
       sessionId: order.sessionId,
       sequence: order.sequence,
-      form: whole === undefined ? form : form | changeForm,
+      form: whole === undefined ? cookieForm.encrypted : cookieForm.encrypted | changeForm,
       keyId: this.#options.sealingKeyId,
       issuedAtMs: order.datedMs ?? this.#options.wallClockMs(),
     };
@@ -213,7 +204,7 @@ export class SealedCookies implements CookieSeal {
   /** @param whole for a change, the name of the cookie that comes with it */
   #open(cookie: Uint8Array, poolHandle: PoolHandle, whole: Uint8Array | undefined): OpenedPart {
     const parted = decodeParted(cookie);
-    const header = decodeHeader(cookie, parted && partedVersion);
+    const header = decodeHeader(cookie, isCompact(cookie) ? compactVersion : parted && partedVersion);
     if (typeof header === 'string') return refused(header);
     const key = this.#keys.get(header.keyId);
     if (key === undefined) return refused('unknown-key');
@@ -245,11 +236,11 @@ export class SealedCookies implements CookieSeal {
       const expected = crypto.hmacSha256(key.signing, concatenate(prefix, cookie.subarray(0, end), name));
       return crypto.equal(expected, cookie.subarray(end)) ? cookie.slice(headerBytes, end) : 'forged';
     }
-    const start = saltAt + saltBytes;
+    const start = saltAt + (isCompact(cookie) ? keySaltBytes : saltBytes);
     if (form !== cookieForm.encrypted || cookie.length < start) return 'malformed';
     const nonceStart = saltAt + keySaltBytes;
     const derived = this.#derive(key, cookie.subarray(saltAt, nonceStart));
-    const nonce = cookie.subarray(nonceStart, start);
+    const nonce = isCompact(cookie) ? compactNonce : cookie.subarray(nonceStart, start);
     const additionalData = concatenate(prefix, cookie.subarray(0, start), name);
     return crypto.decryptAes256Gcm(derived, nonce, additionalData, cookie.subarray(start)) ?? 'forged';
   }
@@ -282,6 +273,10 @@ export class SealedCookies implements CookieSeal {
     key.derived.set(name, derived);
     return derived;
   }
+}
+
+function isCompact(cookie: Uint8Array): boolean {
+  return cookie[1] === compactVersion;
 }
 
 function refused(reason: CookieRefusal): Refused {

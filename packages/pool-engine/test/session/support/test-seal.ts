@@ -22,7 +22,7 @@ const crypto: CookieCrypto = {
   },
 };
 
-/** Signed cookies with the key that belongs to a password. */
+/** Sealed cookies with the key that belongs to a password. */
 export function testSeal(password = 'secret', options: Partial<SealedCookiesOptions> = {}): SealedCookies {
   const key = new Uint8Array(createHash('sha256').update(password).digest());
   return new SealedCookies({
