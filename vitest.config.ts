@@ -31,13 +31,13 @@ const moduleCache = {
 interface Selection {
   readonly folders: readonly string[];
   readonly exclude?: readonly string[];
-  /** The library reads it, and so do the processes that a test starts. */
+  /** Selects the transport: the library reads it, and so do the processes that a test starts. Without it, the tests use SCTP. */
   readonly env?: Record<string, string>;
 }
 
 const everything: Selection = { folders: ['packages/*/test', 'test'] };
 
-/** The modes `tcp` and `tls` repeat these tests over that transport. */
+/** The modes `tcp` and `tls` repeat these tests: `tcp` over the default transport, which nothing names, and `tls` with a key. */
 const socketTests: Selection = {
   folders: ['packages/{pool,rpc,services,opentelemetry}/test'],
   exclude: [
@@ -53,7 +53,7 @@ const socketTests: Selection = {
   ],
 };
 
-function project(kind: Kind, { folders, exclude = [], env = {} }: Selection): Project {
+function project(kind: Kind, { folders, exclude = [], env }: Selection): Project {
   const otherKinds = kind === 'quick' ? namedKinds.map((name) => `**/*.${name}.test.ts`) : [];
   return {
     ssr: { resolve: { conditions: ['@rserpool/source'] } },
@@ -70,8 +70,12 @@ function project(kind: Kind, { folders, exclude = [], env = {} }: Selection): Pr
       name: kind,
       include: folders.map((folder) => `${folder}/**/*${kind === 'quick' ? '' : `.${kind}`}.test.ts`),
       exclude: [...exclude, ...otherKinds, '**/node_modules/**'],
-      env,
-      setupFiles: ['test/support/property-tests.ts', 'test/support/warn-again.ts'],
+      env: env ?? {},
+      setupFiles: [
+        'test/support/property-tests.ts',
+        'test/support/warn-again.ts',
+        ...(env === undefined ? ['test/support/select-sctp.ts'] : []),
+      ],
       // Files share a process, and a faked setImmediate would stall the sockets of all later ones.
       fakeTimers: {
         toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date', 'performance'],
@@ -108,7 +112,7 @@ function projectsOf(mode: string): Project[] {
   if (mode === 'timed') return [project('timed', { ...everything, exclude: ['test/faults/trial/**'] })];
   if (mode === 'trial') return [project('timed', { folders: ['test/faults/trial'] })];
   if (mode !== 'tcp' && mode !== 'tls') return [project('quick', everything), project('heavy', everything)];
-  const env = mode === 'tcp' ? { RSERPOOL_TRANSPORT: 'tcp' } : { RSERPOOL_TLS_PSK_FILE: newKeyFile() };
+  const env = mode === 'tcp' ? {} : { RSERPOOL_TLS_PSK_FILE: newKeyFile() };
   return (['quick', ...namedKinds] as const).map((kind) => project(kind, { ...socketTests, env }));
 }
 

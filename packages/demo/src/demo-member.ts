@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { type NetworkOptions, PoolUser, Registrar, preSharedKeyTls } from '@rserpool/pool';
-import { jsonText } from '@rserpool/pool/internal';
+import { jsonText, withSctpByDefault } from '@rserpool/pool/internal';
 import { messageOf } from '@rserpool/runtime';
 import { fractalPool, PingPongClient, serveFractal, servePingPong } from '@rserpool/services';
 import { poolHandleText } from '@rserpool/wire';
@@ -42,7 +42,7 @@ function report(event: string, fields: object = {}): void {
 
 function networkOptions({ transport, keys, insecure }: DemoOrder): NetworkOptions {
   const options = { transport, timing, insecure, environment: false };
-  if (keys === undefined) return options;
+  if (keys === undefined) return withSctpByDefault(options);
   const key = Buffer.from(keys.tls, 'hex');
   return { ...options, tls: preSharedKeyTls({ identity: 'demo', key, keyOf: () => key }) };
 }

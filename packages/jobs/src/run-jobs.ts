@@ -33,6 +33,7 @@ import {
   machinesFromSlurm,
   poolUserOf,
 } from './private-pool/machines.ts';
+import { withJobTransport } from './job-transport.ts';
 import type { MachineOptions } from './private-pool/machines.ts';
 import { isThisMachine } from './ssh/logins.ts';
 
@@ -118,8 +119,7 @@ async function runInPool(source: Source, settings: Settings): Promise<RunSummary
   const signer = sign === undefined ? undefined : await JobSigner.create(sign, pool);
   const user = poolUserOf(settings, {
     items: Infinity,
-    multipath: true,
-    ...client,
+    ...withJobTransport(client ?? {}),
     timing: { ...timingThatKeeps(maxKeepMs), ...client?.timing },
   });
   const reporter = new JobReporter([], settings);

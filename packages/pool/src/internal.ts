@@ -15,6 +15,7 @@ export { callAuditEvents, consoleLog } from './log.ts';
 export { applicationMessage, incomingMessages } from './messages/application-message.ts';
 export { hostAndPortText, parseHostAndPort } from './network/host-and-port.ts';
 export type { HostAndPort } from './network/host-and-port.ts';
+export { withSctpByDefault } from './network/sctp-by-default.ts';
 export {
   abortSignal,
   anObject,

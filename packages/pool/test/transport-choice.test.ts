@@ -12,9 +12,9 @@ const tls: TlsTransportOptions = preSharedKeyTls({ identity: 'pool', key, keyOf:
 describe('what is chosen', () => {
   test.each<[TransportName | undefined, boolean, string, string, string]>([
     // transport, TLS options: scheme of addresses without one, what sctp is, what tcp is
-    [undefined, false, 'sctp', 'sctp-udp', 'tcp'],
+    [undefined, false, 'tcp', 'sctp-udp', 'tcp'],
     [undefined, true, 'tls', 'not spoken', 'tls'],
-    ['auto', false, 'sctp', 'sctp-udp', 'tcp'],
+    ['auto', false, 'tcp', 'sctp-udp', 'tcp'],
     ['auto', true, 'tls', 'not spoken', 'tls'],
     ['sctp-udp', false, 'sctp', 'sctp-udp', 'tcp'],
     ['sctp-udp', true, 'sctp', 'sctp-udp', 'tls'],
@@ -84,7 +84,7 @@ describe('the log', () => {
     const registrar = await startRegistrar({ log });
     await startElement([registrar], { log, serve: echo('x') });
     await newUser([registrar], { log }).resolve('TestPool');
-    const chosen = { level: 'info', transport: 'sctp-udp', reason: 'the default', speaks: 'sctp-udp, tcp' };
+    const chosen = { level: 'info', transport: 'tcp', reason: 'the default', speaks: 'sctp-udp, tcp' };
     expect(lines.splice(0)).toEqual([
       { ...chosen, component: 'registrar' },
       { ...chosen, component: 'pool element' },

@@ -1,6 +1,6 @@
 import { type Log, type Policy, PoolElement, type ServedSession } from '@rserpool/pool';
 import type { PolicyModule, PoolElementOptions } from '@rserpool/pool';
-import { PolicyReporter, consoleLog } from '@rserpool/pool/internal';
+import { PolicyReporter, consoleLog, withSctpByDefault } from '@rserpool/pool/internal';
 import { serviceCookies } from './service-cookies.ts';
 
 /** Options of every service. */
@@ -30,7 +30,7 @@ export async function serveSessions(
   const maxSessions = options.maxSessions ?? defaultMaxSessions;
   const load = new SessionLoad(policyModule ?? options.policy ?? defaultPolicy, maxSessions, 1, options.log);
   const element = await PoolElement.register({
-    ...options,
+    ...withSctpByDefault(options),
     cookies: serviceCookies(options),
     policy: load.policy,
     maxSessions,

@@ -1,4 +1,5 @@
 import { type PoolElement, PoolUser } from '@rserpool/pool';
+import { withSctpByDefault } from '@rserpool/pool/internal';
 import { calcAppPool, runCalcAppUser, serveCalcApp } from '@rserpool/services';
 import type { CompletedJob, ServiceOptions } from '@rserpool/services';
 import { arrivalsOf } from '@rserpool/services/calcapp';
@@ -60,7 +61,7 @@ export const calcAppCommand = defineCommand({
   ],
   async run({ log, output, interruption }, values) {
     const policies = await loadPolicies(values);
-    const user = new PoolUser({ log, policies, ...clientOptions(values, 'connects') });
+    const user = new PoolUser({ log, policies, ...withSctpByDefault(clientOptions(values, 'connects')) });
     const signal = AbortSignal.any([interruption.signal, output.closed]);
     const total = { jobs: 0, calculations: 0, handlingMs: 0, failovers: 0 };
     try {

@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { reportUserStatus } from '@rserpool/operations';
 import { PoolUser } from '@rserpool/pool';
+import { withSctpByDefault } from '@rserpool/pool/internal';
 import { computeFractal, type FractalPicture, fractalPool, mandelbrotSet } from '@rserpool/services';
 import { fractalPpid, idText } from '@rserpool/wire';
 import { ExitCode } from '../exit-code.ts';
@@ -57,7 +58,7 @@ export const fractalCommand = defineCommand({
   ],
   async run({ log, interruption, output }, values) {
     const policies = await loadPolicies(values);
-    const user = new PoolUser({ log, policies, ...clientOptions(values, 'connects') });
+    const user = new PoolUser({ log, policies, ...withSctpByDefault(clientOptions(values, 'connects')) });
     const reporter = reportUserStatus(user, fractalPpid, values, log);
     const [real, imaginary, real2, imaginary2] = values.region ?? [c1Real, c1Imaginary, c2Real, c2Imaginary];
     const parameters = {

@@ -1,5 +1,6 @@
 import { reportUserStatus } from '@rserpool/operations';
 import { PoolUser } from '@rserpool/pool';
+import { withSctpByDefault } from '@rserpool/pool/internal';
 import { PingPongClient, pingPongPool, type PingRun } from '@rserpool/services';
 import { idText, pingPongPpid } from '@rserpool/wire';
 import { ExitCode, exitCodeOf } from '../exit-code.ts';
@@ -52,7 +53,7 @@ export const pingCommand = defineCommand({
   async run(context, settings) {
     const { log, interruption } = context;
     const policies = await loadPolicies(settings);
-    const user = new PoolUser({ log, policies, ...clientOptions(settings, 'connects') });
+    const user = new PoolUser({ log, policies, ...withSctpByDefault(clientOptions(settings, 'connects')) });
     const reporter = reportUserStatus(user, pingPongPpid, settings, log);
     const client = new PingPongClient({
       user,

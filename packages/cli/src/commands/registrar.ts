@@ -133,7 +133,7 @@ export const registrarCommand = defineCommand({
       'the first of two registrars',
     ],
     [
-      'registrar --asap 10.1.1.1 --asap tcp://10.1.1.1 --enrp sctp://10.1.1.1,10.2.1.1 --insecure',
+      'registrar --asap 10.1.1.1 --enrp sctp://10.1.1.1,10.2.1.1 --insecure',
       'accept SCTP and TCP, and use two networks between registrars',
     ],
     ['registrar --http 127.0.0.1:9090', 'serve metrics for Prometheus, and health checks'],

@@ -2,6 +2,7 @@ import { setTimeout } from 'node:timers/promises';
 import { PayloadProtocol } from '@rserpool/pool-engine';
 import { reportUserStatus } from '@rserpool/operations';
 import { PoolUser, type Session } from '@rserpool/pool';
+import { withSctpByDefault } from '@rserpool/pool/internal';
 import { decodeTextStream, splitLines } from '@rserpool/runtime/text';
 import { echoPool } from '@rserpool/services';
 import { idText, printable } from '@rserpool/wire';
@@ -40,7 +41,7 @@ export const terminalCommand = defineCommand({
     const { log, interruption, output } = context;
     const signal = AbortSignal.any([interruption.signal, output.closed]);
     const policies = await loadPolicies(settings);
-    const user = new PoolUser({ log, policies, ...clientOptions(settings, 'connects') });
+    const user = new PoolUser({ log, policies, ...withSctpByDefault(clientOptions(settings, 'connects')) });
     const reporter = reportUserStatus(user, PayloadProtocol.unspecified, settings, log);
     try {
       const session = await user.openSession(settings.pool, {

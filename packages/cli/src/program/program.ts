@@ -55,7 +55,7 @@ function redactUsageErrors(command: Command): void {
   for (const subcommand of command.commands) redactUsageErrors(subcommand);
 }
 
-const versionText = `rserpool ${version} (Node.js ${process.version}, SCTP in UDP unless --transport says otherwise)`;
+const versionText = `rserpool ${version} (Node.js ${process.version})`;
 
 const settingsText = [
   'An option can also come from the environment or from a file (--config):',

@@ -31,7 +31,7 @@ export const associationSettings = {
   ...inGroup('Network', {
     transport: choice(
       '<transport>',
-      'transport of addresses without sctp://, tcp:// or tls:// (default: auto: TLS if any TLS option is set, SCTP in UDP otherwise)',
+      "transport of addresses without sctp://, tcp:// or tls:// (default: auto: TLS with any TLS option; else SCTP in UDP for serve, run and RSPLIB's clients, or if an option needs it; else TCP)",
       transportNames,
     ),
     scope: text('<name>', 'name of the operation scope, such as production; other names are refused'),

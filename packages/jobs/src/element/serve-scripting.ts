@@ -3,6 +3,7 @@ import type { Policy, PoolElementOptions } from '@rserpool/pool';
 import { maxKeepMs, timingThatKeeps } from '../conversation.ts';
 import { wrongInput } from '../errors.ts';
 import type { FairSlots } from '../engine/fair-slots.ts';
+import { withJobTransport } from '../job-transport.ts';
 import { JobGuard } from '../permit.ts';
 import { JobSession } from './job-session.ts';
 import type { JobWorkshop } from './job-session.ts';
@@ -57,8 +58,7 @@ export async function serveScripting({
     if (text !== undefined) log('error', 'no scratch space', { text });
   });
   const registered = PoolElement.register({
-    multipath: true,
-    ...options,
+    ...withJobTransport(options),
     ...listen,
     pool,
     policy,

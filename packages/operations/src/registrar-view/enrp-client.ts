@@ -48,7 +48,7 @@ export function connectEnrp(
   ownId = network.host.randomUint32() || 1,
 ): EnrpClient {
   const { guard, host, scope, transport } = network;
-  const advice = network.adviceOn([options.remote]);
+  const advice = network.adviceOn([options.remote], 'registrars');
   const connect = guard.connector({ role: 'registrar' }, (remote, handler) =>
     transport.connect(remote, handler),
   );

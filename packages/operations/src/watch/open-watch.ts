@@ -42,7 +42,10 @@ export async function openWatch({ connection, statusListen, ...options }: WatchO
       while (!watch.isComplete) await sleep(10, undefined, { signal });
       if (watch.registrars.some(({ state }) => state === 'works')) return;
       const tried = watch.registrars.map(({ address }) => address).join(', ');
-      const advice = network.adviceOn(watch.registrars.flatMap(({ remote }) => remote ?? []));
+      const advice = network.adviceOn(
+        watch.registrars.flatMap(({ remote }) => remote ?? []),
+        'registrars',
+      );
       throw new OperationError(ErrorCode.noRegistrar, `no registrar answers: tried ${tried}${advice}`);
     },
     close: () => receiver?.close(),

@@ -134,6 +134,8 @@ export interface RegistrarEngineOptions {
    * own transport is skipped.
    */
   readonly peers: readonly Place[];
+  /** Whether one of `peers` that does not answer over TCP is also tried over SCTP, at the same port. Default false. */
+  readonly triesPeersOverSctp?: boolean;
   /** Default: all of RFC 5356 and RSPLIB. */
   readonly policies?: PolicyRegistry;
   /**
@@ -198,6 +200,7 @@ export function registrarSettings(options: RegistrarEngineOptions): RegistrarSet
   }
   return {
     isIdentifierDrawn: false,
+    triesPeersOverSctp: false,
     scope: undefined,
     policies: standardPolicies(),
     multicast: false,

@@ -62,13 +62,32 @@ export function openAsapGroup(
     if (!result.ok) network.host.log('debug', 'undecodable announce', { source, error: result.error.text });
     else if (result.message.type === 'server-announce') {
       const { message } = result;
-      const transports = message.transports
+      const transports = ofChosenProtocol(message.transports, network)
         .filter(({ addresses }) => !addresses.every(isLoopback) || isFromHere(source, network))
         .flatMap((transport) => placesToTry(transport, source));
       if (transports.length > 0 || message.transports.length === 0)
-        onAnnounce({ ...message, transports }, network.transportAt([source.address], source.port));
+        onAnnounce({ ...message, transports }, unnamedTransport([source.address], source, network));
     }
   });
+}
+
+/** A registrar that accepts both protocols is reached over that of the chosen transport. */
+function ofChosenProtocol(
+  announced: readonly MessageTransport[],
+  network: Network,
+): readonly MessageTransport[] {
+  const chosen = announced.filter(({ protocol }) => protocol === network.protocol);
+  return chosen.length > 0 ? chosen : announced;
+}
+
+/** An announcement that names no transport, as RSPLIB's, stands for SCTP (RFC 5352 section 2.2.10). */
+function unnamedTransport(
+  addresses: readonly IpAddress[],
+  { port }: DatagramSource,
+  network: Network,
+): MessageTransport {
+  const sctp = { protocol: 'sctp' } as const;
+  return network.transportAt(addresses, port, network.supports(sctp) ? sctp : undefined);
 }
 
 /**
@@ -102,7 +121,7 @@ export function openEnrpGroup(
       const { message } = result;
       const described = message.type === 'presence' ? message.server?.transport.addresses : undefined;
       const isLocal = described?.every(isLoopback) === true && isFromHere(source, network);
-      onMessage(message, network.transportAt(isLocal ? described : [source.address], source.port));
+      onMessage(message, unnamedTransport(isLocal ? described : [source.address], source, network));
     } else network.host.log('debug', 'undecodable announce', { source, error: result.error.text });
   });
 }

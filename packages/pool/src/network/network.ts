@@ -26,19 +26,27 @@ import { pick } from '../options/check-options.ts';
 import type { Log } from '../log.ts';
 import { ApplicationLog } from './application-log.ts';
 import { NodeHost } from './node-host.ts';
-import type { PathOptions } from './path-options.ts';
+import type { SctpOptions } from './sctp-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { Exposure } from '../security/exposure.ts';
 import { PeerGuard } from '../security/peer-guard.ts';
 import type { Need } from '../security/peer-guard.ts';
 import { Security } from '../security/security.ts';
-import { chooseTransport, defaultScheme, schemeOf, unsupportedReason } from './transport-choice.ts';
+import {
+  chooseTransport,
+  defaultScheme,
+  schemeOf,
+  unsupportedReason,
+  unusedOptionsText,
+} from './transport-choice.ts';
 import type { TransportChoice, TransportOptions } from './transport-choice.ts';
+import { adviceOnUnreached } from './unreached-advice.ts';
+import type { UnreachedPeers } from './unreached-advice.ts';
 import { openTransports } from './transports.ts';
 import type { EndpointOptions } from './transports.ts';
 
 /** Options shared by registrars, pool elements and pool users. */
-export interface NetworkOptions extends TransportOptions, PathOptions {
+export interface NetworkOptions extends TransportOptions, SctpOptions {
   /**
    * Receives the log entries. `level` is 'debug', 'info', 'warn' or 'error', `event` is a short fixed phrase, and `fields.text` explains
    * it. The export `silent` discards everything. Default: warnings and errors go to the console.
@@ -65,13 +73,6 @@ export interface NetworkOptions extends TransportOptions, PathOptions {
   readonly profile?: Profile;
   /** The heartbeats and timeouts of connections, which decide how soon a silent host counts as dead. Default: see each field. */
   readonly timing?: Partial<TransportTiming>;
-  /**
-   * The largest IP packet to send with `sctp-udp` and `sctp-raw`, from 1,280 to 65,535 bytes. TCP and the kernel's SCTP find the size
-   * themselves. Default: 1,280, which fits through tunnels, and more where path MTU discovery allows it.
-   */
-  readonly mtuBytes?: number;
-  /** With `sctp-udp`: whether to open a TCP port by which peers notice this process's death. Default: RSERPOOL_LIFELINES, or true. */
-  readonly lifelines?: boolean;
 }
 
 type Protocol = Pick<MessageTransport, 'protocol'>;
@@ -149,6 +150,8 @@ export class Network {
     const { log } = applicationLog;
     const { udpPort = 'same', unread, ...others } = endpoints;
     const choice = chooseTransport(options);
+    const unusedOptions = unusedOptionsText(choice, options);
+    if (unusedOptions !== undefined) log('warn', 'option has no effect', { text: unusedOptions });
     const peerUdpPorts = new Map(endpoints.peerUdpPorts);
     const security = new Security(options, log);
     const addressesByName = new Map<string, readonly IpAddress[]>();
@@ -262,11 +265,19 @@ export class Network {
     return unsupportedReason(this.#choice, schemeOf(this.#choice, remote)) === undefined;
   }
 
-  /** What to add to a message about endpoints that cannot be reached; empty if there is nothing to say. @internal */
-  adviceOn(unreached: readonly Protocol[]): string {
-    if (this.#choice.sctp !== 'sctp-udp' || unreached.every(({ protocol }) => protocol !== 'sctp')) return '';
-    if ('bun' in process.versions) return "; Bun has no SCTP: use the transport 'tcp' everywhere";
-    return "; nothing answers over UDP: if a firewall drops it, open the port for UDP, or use the transport 'tcp' everywhere; if the pool uses TLS, this process needs a credential";
+  /** The protocol of the chosen transport. @internal */
+  get protocol(): MessageTransport['protocol'] {
+    return defaultScheme(this.#choice) === 'sctp' ? 'sctp' : 'tcp';
+  }
+
+  /** See {@link TransportChoice.acceptsBoth}. @internal */
+  get acceptsBoth(): boolean {
+    return this.#choice.acceptsBoth;
+  }
+
+  /** See {@link adviceOnUnreached}. @internal */
+  adviceOn(unreached: readonly MessageTransport[], peers: UnreachedPeers): string {
+    return adviceOnUnreached(this.#choice, unreached, peers);
   }
 
   /** @throws RSerPoolError listen-failed; invalid-argument if the endpoint would be open to the network, see {@link Exposure} */

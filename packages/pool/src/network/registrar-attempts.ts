@@ -3,6 +3,7 @@ import { denialIn, onlyLoopbackText, policyFailureIn, unknownPoolReason } from '
 import { CauseCode, poolHandleText } from '@rserpool/wire';
 import type { AsapMessage, ErrorCause, MessageTransport, PoolHandle } from '@rserpool/wire';
 import type { Network } from './network.ts';
+import { useSctpStep } from './unreached-advice.ts';
 import { aboutLimit } from '../pool-element/rejection-reasons.ts';
 import { invalidityText } from '../security/validity.ts';
 
@@ -38,7 +39,7 @@ export class RegistrarAttempts {
     this.#onChange = onChange;
   }
 
-  /** `tried sctp://127.0.0.1:3863 (no answer)` */
+  /** `tried tcp://127.0.0.1:3863 (no answer)` */
   get text(): string {
     const tried = Array.from(this.#outcomes, ([address, outcome]) => `${address} (${outcome})`);
     if (tried.length === 0)
@@ -48,12 +49,12 @@ export class RegistrarAttempts {
     const isSilent = [...this.#outcomes.values()].every((outcome) => outcome === noAnswer);
     const usesTls = [...this.#outcomes.keys()].every((address) => address.startsWith('tls://'));
     const startAdvice = isSilent ? `; ${usesTls ? tlsStartAdvice : plainStartAdvice}` : '';
-    return `tried ${tried.join(', ')}${startAdvice}${this.adviceOn([...this.#unreached.values()])}`;
+    return `tried ${tried.join(', ')}${startAdvice}${this.#network.adviceOn([...this.#unreached.values()], 'probed registrars')}`;
   }
 
   /** See {@link Network.adviceOn}. */
-  adviceOn(unreached: readonly MessageTransport[]): string {
-    return this.#network.adviceOn(unreached);
+  adviceOnServers(unreached: readonly MessageTransport[]): string {
+    return this.#network.adviceOn(unreached, 'servers');
   }
 
   /** Why the last resolution of a pool was denied, if it was. */
@@ -144,7 +145,8 @@ export class RegistrarAttempts {
     if (!this.#network.supports(other)) return;
     const association = this.#network.transport.connect(other, {
       onUp: () => {
-        this.#note(address, `no answer, but there is one at ${this.#network.addressOf(other)}`);
+        const step = other.protocol === 'sctp' ? `: ${useSctpStep}` : '';
+        this.#note(address, `no answer, but there is one at ${this.#network.addressOf(other)}${step}`);
         association.abort();
       },
       onMessage: () => undefined,

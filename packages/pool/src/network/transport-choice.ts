@@ -1,6 +1,9 @@
 import type { TlsTransportOptions } from '@rserpool/transport';
 import type { MessageTransport } from '@rserpool/wire';
 import type { Scheme } from './address.ts';
+import { optionThatNeedsSctp, sendingOptionsIn } from './sctp-options.ts';
+import type { AddressOptions, SctpOptions } from './sctp-options.ts';
+import type { OrUndefined } from '../options/check-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import type { SecurityOptions } from '../security/credential.ts';
 
@@ -22,13 +25,18 @@ export interface TransportChoice {
   readonly sctp: SctpKind | undefined;
   /** The kind of TCP for TCP endpoints. */
   readonly tcp: 'tcp' | 'tls';
+  /** Whether a registrar serves its addresses over TCP and SCTP alike: neither TLS nor a transport is chosen, and the runtime has SCTP. */
+  readonly acceptsBoth: boolean;
 }
+
+/** Bun's UDP sockets do not bind at once, which SCTP in UDP needs. */
+export const runsSctpInUdp = !('bun' in process.versions);
 
 export interface TransportOptions extends SecurityOptions {
   /**
-   * The transport for addresses that do not name one. 'auto' means TLS if `credential`, `tlsFiles` or `tls` is set, and else 'sctp-udp',
-   * which is SCTP inside UDP and needs no privileges, or 'tcp' on Bun. The kernel's SCTP and raw sockets are used only if you name them.
-   * Default: RSERPOOL_TRANSPORT, or 'auto'.
+   * The transport for addresses that do not name one. 'auto' means TLS if `credential`, `tlsFiles` or `tls` is set. Otherwise it means
+   * 'tcp', or 'sctp-udp' (SCTP inside UDP) if an option needs SCTP, such as `multipath` or an address with `sctp://`; a registrar then
+   * accepts both. The kernel's SCTP and raw sockets are used only if you name them. Default: RSERPOOL_TRANSPORT, or 'auto'.
    */
   readonly transport?: TransportName;
   /**
@@ -43,7 +51,9 @@ export interface TransportOptions extends SecurityOptions {
  * `transport` names it, because SCTP is not encrypted.
  * @throws RSerPoolError invalid-argument when transport and TLS options contradict each other
  */
-export function chooseTransport(options: TransportOptions): TransportChoice {
+export function chooseTransport(
+  options: OrUndefined<TransportOptions & SctpOptions> & AddressOptions,
+): TransportChoice {
   const { transport = 'auto' } = options;
   if (!transportNames.includes(transport))
     throw wrongTransport(`expected one of ${transportNames.join(', ')}, got '${transport}'`);
@@ -52,19 +62,30 @@ export function chooseTransport(options: TransportOptions): TransportChoice {
     throw wrongTransport(`expected 'tls' or 'auto' with TLS options, got 'tcp'`);
   if (transport === 'tls' && !hasTls)
     throw wrongTransport(`'tls' needs the option tls, which names the certificates`);
-  if (transport === 'auto' && !hasTls && 'bun' in process.versions)
-    return { name: 'tcp', reason: 'the default on Bun', sctp: 'sctp-udp', tcp: 'tcp' };
-  if (transport === 'auto')
-    return hasTls
-      ? { name: 'tls', reason: 'TLS options are given', sctp: undefined, tcp: 'tls' }
-      : { name: 'sctp-udp', reason: 'the default', sctp: 'sctp-udp', tcp: 'tcp' };
-  const reason = 'as the option transport says';
-  if (transport === 'tls') return { name: transport, reason, sctp: undefined, tcp: 'tls' };
+  if (transport === 'auto' && !hasTls) return chooseByNeed(optionThatNeedsSctp(options));
+  const reason = transport === 'auto' ? 'TLS options are given' : 'as the option transport says';
+  if (transport === 'auto' || transport === 'tls')
+    return { name: 'tls', reason, sctp: undefined, tcp: 'tls', acceptsBoth: false };
   const sctp = transport === 'tcp' ? 'sctp-udp' : transport;
-  return { name: transport, reason, sctp, tcp: hasTls ? 'tls' : 'tcp' };
+  return { name: transport, reason, sctp, tcp: hasTls ? 'tls' : 'tcp', acceptsBoth: false };
 }
 
-function usesTls(options: TransportOptions): boolean {
+/** The choice if the options name neither TLS nor a transport. */
+function chooseByNeed(sctpOption: string | undefined): TransportChoice {
+  const kinds = { sctp: 'sctp-udp', tcp: 'tcp', acceptsBoth: runsSctpInUdp } as const;
+  return sctpOption === undefined
+    ? { name: 'tcp', reason: 'the default', ...kinds }
+    : { name: 'sctp-udp', reason: `the option ${sctpOption} needs SCTP`, ...kinds };
+}
+
+/** A warning about options of SCTP that the chosen transport cannot follow; undefined if there are none. */
+export function unusedOptionsText({ name }: TransportChoice, options: SctpOptions): string | undefined {
+  const unused = name === 'sctp-udp' || name === 'sctp-raw' ? [] : sendingOptionsIn(options);
+  if (unused.length === 0) return undefined;
+  return `${unused.join(', ')}: no effect on the transport '${name}', only on 'sctp-udp' and 'sctp-raw'; remove the option, or choose one of those`;
+}
+
+function usesTls(options: OrUndefined<TransportOptions>): boolean {
   const given = (['credential', 'tlsFiles', 'tls'] as const).filter((name) => options[name] !== undefined);
   if (given.length > 1)
     throw new RSerPoolError(ErrorCode.invalidArgument, `${given.join(', ')}: expected only one of them`);

@@ -13,6 +13,7 @@ import type { UdpPort } from './address.ts';
 import type { PathOptions } from './path-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import type { Security } from '../security/security.ts';
+import { runsSctpInUdp } from './transport-choice.ts';
 import type { SctpKind, TransportChoice } from './transport-choice.ts';
 
 /** Settings that differ between components. */
@@ -43,7 +44,7 @@ export async function openTransports(
   choice: TransportChoice,
   options: TransportsOptions,
 ): Promise<TransportPort> {
-  if (choice.name === 'sctp-udp' && 'bun' in process.versions)
+  if (choice.name === 'sctp-udp' && !runsSctpInUdp)
     throw new RSerPoolError(
       ErrorCode.transportUnavailable,
       `sctp-udp does not run on Bun, whose UDP sockets do not bind at once: set transport: 'tcp' (--transport tcp)`,

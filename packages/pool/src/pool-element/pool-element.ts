@@ -254,7 +254,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     return (this.#registration.state ?? this.state).elementId;
   }
 
-  /** The registered address at which clients reach the server, for example `sctp://10.0.0.7:40123`. */
+  /** The registered address at which clients reach the server, for example `tcp://10.0.0.7:40123`. */
   get address(): string {
     return userAddressText(this.state.userTransport, this.#network);
   }

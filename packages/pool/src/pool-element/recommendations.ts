@@ -7,6 +7,7 @@ import type { PoolElementOptions } from './pool-element-options.ts';
 import { PoolUser } from '../pool-user/pool-user.ts';
 import type { PoolUserOptions } from '../pool-user/pool-user.ts';
 import { RSerPoolError } from '../rserpool-error.ts';
+import { chooseTransport } from '../network/transport-choice.ts';
 import type { ServedSession } from './served-session.ts';
 import { defaultTimeoutMs } from '../waiting.ts';
 
@@ -17,6 +18,7 @@ const staleCacheMs = 1_000;
 function userLike(element: OrUndefined<ClientOptions>, options: PoolUserOptions = {}): PoolUser {
   return new PoolUser({
     ...networkOptionsOf(element),
+    transport: chooseTransport(element).name, // the element's own addresses may have selected it
     ...pick(element, ['registrars', 'announce']),
     // It looks at the whole pool, whatever labels the environment names for the clients of this process.
     requireLabels: {},

@@ -12,6 +12,7 @@ import type { PoolElementState } from '@rserpool/pool-engine';
 import { CauseCode, causeName, decodeTransports, poolHandle, printable, textFromBytes } from '@rserpool/wire';
 import type { ErrorCause, Transport } from '@rserpool/wire';
 import { addressText } from '../network/address.ts';
+import { useSctpStep } from '../network/unreached-advice.ts';
 import { ErrorCode } from '../rserpool-error.ts';
 import type { Obstacle } from '../waiting.ts';
 import { denied } from '../waiting.ts';
@@ -101,7 +102,11 @@ function aboutTransport({ data, state: { userTransport } }: Rejection): string {
   if (!hasSessions(userTransport) || (ofPool !== undefined && !hasSessions(ofPool)))
     return `${problem}; check the pool's name, and the protocol of each registered service`;
   const tls = [ofPool, userTransport].some((each) => each?.protocol === 'tcp') ? ' (TLS counts as tcp)' : '';
-  return `${problem}${tls}; give them all the same option 'transport' or RSERPOOL_TRANSPORT, and credentials to all or none`;
+  const step =
+    userTransport.protocol === 'tcp'
+      ? `to join them, ${useSctpStep} (SCTP is the default of 0.8.0)`
+      : "to join them, set RSERPOOL_TRANSPORT=tcp, or the option 'transport'";
+  return `${problem}${tls}; ${step}, and give credentials to all servers or to none`;
 }
 
 function aboutTransportUse({ state: { userTransport } }: Rejection): string {

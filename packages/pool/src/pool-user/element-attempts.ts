@@ -138,7 +138,7 @@ export class ElementAttempts {
       return {
         code: ErrorCode.noElement,
         event: 'no element answers',
-        text: `the registrar lists ${tried.join(', ')}${this.#registrars.adviceOn(unreached)}`,
+        text: `the registrar lists ${tried.join(', ')}${this.#registrars.adviceOnServers(unreached)}`,
       };
     if (this.#failure === 'unknown-pool') return unknownPoolBecause(this.#withheld);
     if (this.#failure === 'no-registrar' && this.#withheld === undefined)

@@ -1,12 +1,11 @@
-import { TransportError } from '@rserpool/pool-engine';
 import type { Endpoint, MessageCodec } from '@rserpool/pool-engine';
 import type { MessageTransport } from '@rserpool/wire';
-import { WellKnownPort } from '../network/address.ts';
 import { advertiseAt } from '../network/advertised-address.ts';
 import { LateAcceptor } from '../network/open-channels.ts';
 import { boundAt } from '../network/network.ts';
 import type { Network } from '../network/network.ts';
-import { RSerPoolError } from '../rserpool-error.ts';
+import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+import { listenAtOnePort, resolveAddresses } from './service-endpoints.ts';
 
 type Several<T> = readonly [T, ...T[]];
 
@@ -24,8 +23,10 @@ export interface ServiceAddresses {
 /** A registrar's listening side for pool elements and users (ASAP) or for other registrars (ENRP). */
 export interface RegistrarService<M> {
   readonly acceptor: LateAcceptor<M>;
-  /** One endpoint per address. */
-  readonly endpoints: Several<Endpoint>;
+  /** One endpoint for each protocol of each address. */
+  readonly endpoints: readonly Endpoint[];
+  /** Each address with its real port, and the scheme of its first endpoint. */
+  readonly addresses: Several<string>;
   /** The addresses to tell others. Each peer is told the addresses by which it reaches this machine, in place of a wildcard. */
   readonly transports: Several<MessageTransport>;
 }
@@ -43,31 +44,26 @@ export async function openService<M>(
   const acceptor = new LateAcceptor<M>();
   const open: Endpoint[] = [];
   try {
-    const services = await mapInOrder(several(options[name]) ?? ['127.0.0.1'], async (text) => {
-      const local = await network.resolve(text, name, name);
-      const endpoint = await network
-        .listenChannels(local, codec, acceptor.accept)
-        .catch((thrown: unknown) => {
-          throw withPortAdvice(thrown, local);
-        });
-      open.push(endpoint);
-      return { endpoint, transport: boundAt(endpoint, local) };
-    });
-    const [{ transport }] = services;
-    const told = several(options.advertise?.[name]);
+    const listen = (local: MessageTransport): Promise<Endpoint> =>
+      network.listenChannels(local, codec, acceptor.accept);
+    const byAddress: Several<Endpoint>[] = [];
+    const bound: MessageTransport[] = [];
+    for (const asked of await resolveAddresses(network, listOf(options[name], ['127.0.0.1']), name, name)) {
+      const endpoints = await listenAtOnePort(asked, listen);
+      open.push(...endpoints);
+      byAddress.push(endpoints);
+      bound.push(...endpoints.map((endpoint) => boundAt(endpoint, asked[0])));
+    }
+    const advertised = listOf(options.advertise?.[name], []);
+    const told = await resolveAddresses(network, advertised, `advertise.${name}`, 'any port', bound[0]);
+    const transports = told.flatMap((ofAddress, index) =>
+      ofAddress.map((transport) => advertiseAt(transport, open, byAddress[index])),
+    );
     return {
       acceptor,
-      endpoints: await mapInOrder(services, ({ endpoint }) => endpoint),
-      transports:
-        told === undefined
-          ? await mapInOrder(services, (service) => service.transport)
-          : await mapInOrder(told, async (text, index) =>
-              advertiseAt(
-                await network.resolve(text, `advertise.${name}`, 'any port', transport),
-                open,
-                index,
-              ),
-            ),
+      endpoints: open,
+      addresses: several(byAddress.map(([{ local }]) => network.addressOf(local))),
+      transports: several(transports.length > 0 ? transports : bound),
     };
   } catch (thrown) {
     for (const endpoint of open) endpoint.close();
@@ -75,25 +71,12 @@ export async function openService<M>(
   }
 }
 
-/** A registrar with default addresses also takes TCP port 3863, which its user may not know. */
-function withPortAdvice(thrown: unknown, { protocol, port }: MessageTransport): unknown {
-  if (protocol !== 'tcp' || port !== WellKnownPort.asap || !(thrown instanceof RSerPoolError)) return thrown;
-  const { code, cause } = thrown;
-  if (!(cause instanceof TransportError) || cause.code !== 'address-in-use') return thrown;
-  const advice = `A registrar with default options also listens on TCP port ${port}. To free the port, start that registrar with --asap 127.0.0.1 (the option 'asap') or --transport sctp-udp`;
-  return new RSerPoolError(code, `${cause.message}. ${advice}`, { cause });
+function listOf(texts: AddressTexts | undefined, fallback: readonly string[]): readonly string[] {
+  const list = [texts ?? []].flat();
+  return list.length > 0 ? list : fallback;
 }
 
-function several(texts: AddressTexts = []): Several<string> | undefined {
-  const [first, ...others] = typeof texts === 'string' ? [texts] : texts;
-  return first === undefined ? undefined : [first, ...others];
-}
-
-async function mapInOrder<T, R>(
-  [first, ...others]: Several<T>,
-  act: (item: T, index: number) => R | Promise<R>,
-): Promise<Several<R>> {
-  const results: [R, ...R[]] = [await act(first, 0)];
-  for (const item of others) results.push(await act(item, results.length));
-  return results;
+function several<T>([first, ...others]: readonly T[]): Several<T> {
+  if (first === undefined) throw new RSerPoolError(ErrorCode.internal, 'registrar: no address');
+  return [first, ...others];
 }

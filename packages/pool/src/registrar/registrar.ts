@@ -75,13 +75,13 @@ export interface RegistrarOptions
    */
   readonly registrarId?: number | undefined;
   /**
-   * The address at which the registrar accepts servers and clients, which speak the protocol ASAP to it. A list may mix transports:
-   * `['10.0.0.1', 'tcp://10.0.0.1']`. Port 0 picks a free port. Default: 127.0.0.1:3863, also over TCP, or port 3864 with TLS.
+   * The address at which the registrar accepts servers and clients, which speak the protocol ASAP to it. With the default transport, an
+   * address without a scheme accepts both TCP and SCTP. Port 0 picks a free port. Default: 127.0.0.1:3863, or port 3864 with TLS.
    */
   readonly asap?: AddressTexts | undefined;
   /**
-   * The address at which the registrar accepts other registrars and operators, which speak the protocol ENRP to it. Port 0 picks a free
-   * port. Default: 127.0.0.1:9901, or port 9902 with TLS.
+   * The address at which the registrar accepts other registrars and operators, which speak the protocol ENRP to it. It has the same
+   * forms as `asap`. Default: 127.0.0.1:9901, or port 9902 with TLS.
    */
   readonly enrp?: AddressTexts | undefined;
   /**
@@ -91,7 +91,7 @@ export interface RegistrarOptions
   readonly advertise?: ServiceAddresses | undefined;
   /**
    * The `enrp` addresses of other registrars, with which this registrar shares all pools. Host names are looked up again before each
-   * attempt to connect. Default: none.
+   * attempt to connect. With the default transport, a peer that does not answer over TCP is tried over SCTP. Default: none.
    */
   readonly peers?: readonly string[] | undefined;
   /**
@@ -153,7 +153,7 @@ export interface RegistrarEvents {
 export class Registrar extends EventEmitter<RegistrarEvents> {
   /** This registrar's identifier. */
   readonly id: number;
-  /** The addresses for the option `registrars` of servers and clients, such as `sctp://10.0.0.1:3863`: one for each address of `asap`. */
+  /** The addresses for the option `registrars` of servers and clients, such as `tcp://10.0.0.1:3863`: one for each address of `asap`. */
   readonly asapAddresses: readonly string[];
   /** The first of `asapAddresses`. */
   readonly asapAddress: string;
@@ -180,10 +180,10 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
     const { network, asap, enrp, peers, registrarId } = parts;
     const { announce } = options;
     this.id = registrarId;
-    this.asapAddress = network.addressOf(asap.endpoints[0].local);
-    this.asapAddresses = asap.endpoints.map(({ local }) => network.addressOf(local));
-    this.enrpAddress = network.addressOf(enrp.endpoints[0].local);
-    this.enrpAddresses = enrp.endpoints.map(({ local }) => network.addressOf(local));
+    this.asapAddress = asap.addresses[0];
+    this.asapAddresses = asap.addresses;
+    this.enrpAddress = enrp.addresses[0];
+    this.enrpAddresses = enrp.addresses;
     this.#endpoints = [...asap.endpoints, ...enrp.endpoints];
     this.security = network.security;
     this.#multicast = new RegistrarMulticast({ asap: asap.transports, enrp: enrp.transports });
@@ -202,6 +202,8 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
       asapTransports: asap.transports,
       enrpTransports: enrp.transports,
       peers,
+      triesPeersOverSctp:
+        network.acceptsBoth && enrp.endpoints.some(({ local }) => local.protocol === 'sctp'),
       multicast: announce !== undefined,
       policies: new PolicyRegistry([...policyDefinitions, ...customPolicies]),
       onEvent: (event) => {
@@ -280,12 +282,6 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
     try {
       const probed = () => registrarProbes(registrar, options.httpNames);
       registrar.#probes = await openProbes(options, (...entry) => network.host.log(...entry), probed);
-      // Bun has only TCP. Peers are not told of this endpoint, and another program may have its port.
-      const { local } = asap.endpoints[0];
-      if (!options.asap?.length && (options.transport ?? 'auto') === 'auto' && local.protocol === 'sctp') {
-        const tcp = network.listenChannels({ ...local, protocol: 'tcp' }, asapCodec, asap.acceptor.accept);
-        await tcp.then((endpoint) => registrar.#endpoints.push(endpoint)).catch(() => undefined);
-      }
       asap.acceptor.serve(registrar.engine.acceptAsap);
       enrp.acceptor.serve(registrar.engine.acceptEnrp);
       if (options.announce !== undefined)

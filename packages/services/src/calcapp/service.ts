@@ -1,5 +1,6 @@
 import { NodeHost, PoolElement, silent } from '@rserpool/pool';
 import type { Host, ServedSession } from '@rserpool/pool';
+import { withSctpByDefault } from '@rserpool/pool/internal';
 import { defaultMaxSessions, SessionLoad } from '../serve-sessions.ts';
 import { serviceCookies } from '../service-cookies.ts';
 import type { ServiceOptions } from '../serve-sessions.ts';
@@ -39,7 +40,7 @@ export async function serveCalcApp(options: CalcAppServiceOptions = {}): Promise
   );
   const shared = { processor, calculationsPerCookie, admits: () => processor.size < maxSessions };
   const element = await PoolElement.register({
-    ...others,
+    ...withSctpByDefault(others),
     pool,
     cookies: serviceCookies(others),
     policy: load.policy,

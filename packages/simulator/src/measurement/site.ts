@@ -16,8 +16,8 @@ export interface MeasuredRequest extends CompletedJob {
 }
 
 const loopback = '127.0.0.1:0';
-/** The user's own registrar or credential must not get into the experiment. */
-const network = { log: silent, environment: false } as const;
+/** The user's own registrar or credential must not get into the experiment. Only datagrams can be delayed, so it uses SCTP in UDP. */
+const network = { log: silent, environment: false, transport: 'sctp-udp' } as const;
 const timeoutMs = 30_000;
 
 /** What one process of the measurement runs: components of one region, on real sockets. */

@@ -6,9 +6,14 @@ import { Alarm, jittered } from '../alarm.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import type { EnrpLink } from './enrp-links.ts';
 
+/** How long a configured peer has to accept TCP before SCTP is tried too. A firewall that drops TCP gives no earlier sign. */
+const tcpHeadStartMs = 500;
+
 /** A configured peer. This registrar keeps connecting to its place, whoever answers there. */
 interface StaticPeer {
   readonly transport: MessageTransport;
+  /** The same place over SCTP, if that is tried when `transport` does not answer. A peer that is known there counts as reached. */
+  readonly fallback: MessageTransport | undefined;
   /** The configured name that led to this place, if any. */
   readonly name: LookedUpName | undefined;
   readonly alarm: Alarm;
@@ -50,7 +55,7 @@ export class Introductions {
   get isConnecting(): boolean {
     return (
       this.#names.some(({ isPending }) => isPending) ||
-      this.#static.some(({ link }) => link !== undefined && !link.isUp)
+      this.#static.some((contact) => this.#linksTo(contact).some(({ isUp }) => !isUp))
     );
   }
 
@@ -131,14 +136,16 @@ export class Introductions {
     }
     contact.link = undefined;
     contact.isRefused = link.isRefused;
-    if (!contact.isSelf) this.#connectLater(contact);
+    if (contact.isSelf) return;
+    if (!link.isBound && !link.isRefused) this.#tryFallback(contact);
+    this.#connectLater(contact);
   }
 
   /** A peer is gone. If it had a configured place, its successor may appear there. */
   peerDropped(transport: MessageTransport | undefined): void {
     for (const contact of this.#static) {
       if (contact.link !== undefined || contact.isSelf || transport === undefined) continue;
-      if (sameEndpoint(contact.transport, transport)) this.#connectLater(contact);
+      if (placesOf(contact).some((place) => sameEndpoint(place, transport))) this.#connectLater(contact);
     }
   }
 
@@ -146,8 +153,10 @@ export class Introductions {
     const { host, settings } = this.#core;
     if (isOwnEndpoint(this.#core.settings.enrpTransports, transport, this.#core.host)) return undefined;
     const pauseMs = settings.timers.reconnectMinMs;
-    const contact = {
+    const hasFallback = settings.triesPeersOverSctp && transport.protocol === 'tcp';
+    const contact: StaticPeer = {
       transport,
+      fallback: hasFallback ? { ...transport, protocol: 'sctp' } : undefined,
       name,
       alarm: new Alarm(host),
       link: undefined,
@@ -192,7 +201,7 @@ export class Introductions {
   /** @param looksUp false right after a lookup, or a name whose answers vary would be looked up without a pause */
   #connect(contact: StaticPeer, looksUp = true): void {
     const { timers } = this.#core.settings;
-    if (this.#isKnown(contact.transport)) {
+    if (placesOf(contact).some((place) => this.#isKnown(place))) {
       contact.pauseMs = timers.reconnectMinMs;
       contact.isRefused = false;
       contact.alarm.set(timers.reconnectMaxMs, () => this.#connect(contact));
@@ -204,7 +213,18 @@ export class Introductions {
     else {
       contact.link.isConfigured = true;
       this.#core.enrp.presences.askOn(contact.link);
+      if (contact.fallback !== undefined)
+        contact.alarm.set(tcpHeadStartMs, () => contact.link?.isUp === false && this.#tryFallback(contact));
     }
+  }
+
+  #tryFallback({ fallback }: StaticPeer): void {
+    if (fallback !== undefined) this.introduce(fallback);
+  }
+
+  /** The associations that this registrar has opened to a configured peer, except a fallback that has answered. */
+  #linksTo({ link, fallback }: StaticPeer): EnrpLink[] {
+    return [link, fallback && this.#pending.get(transportKey(fallback))].filter((one) => one !== undefined);
   }
 
   #connectLater(contact: StaticPeer): void {
@@ -230,4 +250,8 @@ export class Introductions {
     const key = link.openedTo === undefined ? '' : transportKey(link.openedTo);
     if (this.#pending.get(key) === link) this.#pending.delete(key);
   }
+}
+
+function placesOf({ transport, fallback }: StaticPeer): MessageTransport[] {
+  return fallback === undefined ? [transport] : [transport, fallback];
 }

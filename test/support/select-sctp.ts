@@ -1,0 +1,18 @@
+// Runs before each test file, and makes it use SCTP in UDP, like the processes that it starts. An option of SCTP selects that transport
+// here, because it gives way to a test's TLS options. RSERPOOL_TRANSPORT would override them, and the test would run unencrypted.
+import { expect } from 'vitest';
+
+/** These run the manual's code as it is written, or test the default itself. */
+const withDefaultTransport = [
+  '/test/product/manual/',
+  '/test/product/packed/',
+  '/packages/gateway/test/system/manual.',
+  '/packages/pool/test/manual-upload.',
+  '/packages/pool/test/transport-choice.',
+  '/default-ports.',
+  '/default-transport',
+];
+
+const path = expect.getState().testPath?.replaceAll('\\', '/') ?? '';
+if (withDefaultTransport.some((part) => path.includes(part))) delete process.env['RSERPOOL_LIFELINES'];
+else process.env['RSERPOOL_LIFELINES'] = 'true';
