@@ -118,6 +118,8 @@ test('the last release works beside labels and scope names', async () => {
     '127.0.0.1:0',
     '--peer',
     registrar.enrpAddress,
+    '--scope',
+    'production',
     '--json',
   );
   const asap = String((await peer.event('ready'))['asap']);

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { afterEach, expect, test, vi } from 'vitest';
+import { until } from '@rserpool/testkit/until';
 import { parseLabels, PoolUser, silent } from '../src/index.ts';
 import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
 
@@ -99,6 +100,24 @@ test('servers and clients pass over a registrar of another scope', async () => {
     expect(await answersOf(newUser([staging, production], options), 1)).toBe('P');
   }
   expect(staging.state.pools[0]?.elements).toHaveLength(1);
+});
+
+test('a registrar with a scope refuses a server without one, and serves such a client', async () => {
+  const logged: unknown[] = [];
+  const registrar = await startRegistrar({
+    scope: 'production',
+    log: (_, event, fields) => logged.push([event, fields?.['text']]),
+  });
+  await startElement([registrar], { scope: 'production', serve: echo('P') });
+  const step = /refuses servers without one.*RSERPOOL_SCOPE=production/;
+  await until(() =>
+    expect(startElement([registrar], { serve: echo('L'), timeoutMs: 300, log: silent })).rejects.toThrow(
+      step,
+    ),
+  );
+  expect(logged).toContainEqual(['request denied', expect.stringMatching(step)]);
+  expect(registrar.engine.statistics.scopeConflicts).toBeGreaterThan(0);
+  expect(await answersOf(newUser([registrar]), 4)).toBe('PPPP');
 });
 
 test('a client uses a server of another scope if their registrar has none', async () => {

@@ -6,7 +6,8 @@ import type { Output } from '../output/output.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { duration, flag, parsed, withDefault } from '../settings/setting.ts';
 
-const defaultAddress = { host: '0.0.0.0', port: componentStatusPort };
+const defaultAddress = { host: '127.0.0.1', port: componentStatusPort };
+const onlyHereText = 'only this machine can report; for other machines too, use --listen 0.0.0.0';
 
 /** `rserpool status`: shows the status reports of registrars, servers and clients. */
 export const statusCommand = defineCommand({
@@ -15,7 +16,7 @@ export const statusCommand = defineCommand({
   arguments: [],
   settings: {
     listen: withDefault(
-      parsed('<host:port>', 'UDP address to listen on (default: 0.0.0.0:2960)', (text) =>
+      parsed('<host:port>', 'UDP address to listen on (default: 127.0.0.1:2960)', (text) =>
         parseHostAndPort(text, defaultAddress),
       ),
       defaultAddress,
@@ -27,7 +28,8 @@ export const statusCommand = defineCommand({
   },
   logLevel: 'info',
   examples: [
-    ['status', 'show all components that report to this machine, until Ctrl-C'],
+    ['status', 'show the components of this machine that report, until Ctrl-C'],
+    ['status --listen 0.0.0.0', 'also take reports from other machines; anybody can send one'],
     ['status --json --for 10', 'print every report for ten seconds'],
     ['registrar --status-server 127.0.0.1 --status-interval 500ms', 'start a registrar that reports to it'],
   ],
@@ -41,10 +43,11 @@ export const statusCommand = defineCommand({
       if (settings.json) output.json(reportRecord(report, source));
       if (settings.once) ending.abort();
     });
-    log('info', 'listening', { address: receiver.address });
+    const note = settings.listen.host === defaultAddress.host ? onlyHereText : undefined;
+    log('info', 'listening', { address: receiver.address, ...(note && { text: note }) });
     const refresh = setInterval(() => {
       board.purge(performance.now());
-      if (!settings.json) showBoard(output, board);
+      if (!settings.json) showBoard(output, board, note);
     }, settings.refresh);
     const limit = settings.for === undefined ? undefined : setTimeout(() => ending.abort(), settings.for);
     const end = AbortSignal.any([ending.signal, interruption.signal, output.closed]);
@@ -52,17 +55,18 @@ export const statusCommand = defineCommand({
     clearInterval(refresh);
     clearTimeout(limit);
     receiver.close();
-    if (!settings.json) showBoard(output, board);
+    if (!settings.json) showBoard(output, board, note);
     if (reports === 0 && !interruption.signal.aborted)
-      throw new CommandError(ExitCode.failure, 'no component reported');
+      throw new CommandError(ExitCode.failure, `no component reported${note ? `; ${note}` : ''}`);
     return ExitCode.ok;
   },
 });
 
-/** On a terminal, the table replaces the previous one. */
-function showBoard(output: Output, board: StatusBoard): void {
+/** On a terminal, the table replaces the previous one and the log, so the note is repeated there. */
+function showBoard(output: Output, board: StatusBoard, note: string | undefined): void {
   if (process.stdout.isTTY) output.line('\u001b[H\u001b[2J');
   output.table(statusColumns, board.rows());
+  if (process.stdout.isTTY && note !== undefined) output.line(`\n(${note})`);
 }
 
 function reportRecord(report: ComponentStatusReport, source: string): object {

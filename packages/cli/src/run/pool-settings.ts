@@ -135,13 +135,16 @@ function elementCommand(values: PoolValues, pool: string): readonly string[] | u
       ([name]) => Object.hasOwn(clientSettings, name) && Object.hasOwn(elementSettings, name),
     ),
   );
-  const options = optionTexts({
-    ...shared,
-    pool,
-    allow,
-    credential: slurmCredential,
-    label,
-    insecure: values.insecure,
-  });
+  const options = optionTexts(
+    {
+      ...shared,
+      pool,
+      allow,
+      credential: slurmCredential,
+      label,
+      insecure: values.insecure,
+    },
+    elementSettings,
+  );
   return [process.execPath, resolve(process.argv[1] ?? ''), 'serve', 'scripting', ...options];
 }

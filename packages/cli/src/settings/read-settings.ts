@@ -21,7 +21,10 @@ const secretSettings = /(token|tls-key|keys|credential|(token|key|psk)-file)$/;
 
 /** Adds `--config` and one option for each setting. */
 export function addSettings(command: Command, table: SettingTable): void {
-  for (const [name, setting] of Object.entries(table)) command.addOption(optionOf(name, setting));
+  for (const [name, setting] of Object.entries(table)) {
+    command.addOption(optionOf(name, setting));
+    if (setting.negation !== undefined) command.addOption(negationOf(name, setting));
+  }
   command.addOption(
     new Option(
       '--config <file>',
@@ -88,6 +91,7 @@ function givenTexts(
   setting: Setting<unknown>,
 ): { readonly source: string; readonly texts: readonly string[] } | undefined {
   const written = writtenName(name);
+  if (options[name] === false) return { source: `--no-${written}`, texts: ['false'] };
   if (options[name] !== undefined) {
     const texts = z.array(z.string()).safeParse(options[name]).data ?? [];
     if (isEmptyGuard(written, texts)) throw wrongOption(`--${written}`, emptyGuardText);
@@ -120,9 +124,13 @@ function unitAdvice(text: string): string {
 }
 
 /** Options of the command line for these values, so that another process gets the same. */
-export function optionTexts(values: Readonly<Record<string, unknown>>): readonly string[] {
+export function optionTexts(
+  values: Readonly<Record<string, unknown>>,
+  table: SettingTable,
+): readonly string[] {
   return Object.entries(values).flatMap(([name, value]) => {
     const option = `--${writtenName(name)}`;
+    if (value === false && table[name]?.negation !== undefined) return [`--no-${writtenName(name)}`];
     if (value === undefined || value === false) return [];
     if (value === true) return [option];
     const entries =
@@ -156,6 +164,12 @@ function optionOf(name: string, setting: Setting<unknown>): Option {
     option.argParser<string[]>((value, previous: string[] | undefined) => [...(previous ?? []), value]);
   }
   return option;
+}
+
+/** Commander stores `false` under the name of the switch. */
+function negationOf(name: string, { negation, group }: Setting<unknown>): Option {
+  const option = new Option(`--no-${writtenName(name)}`, negation);
+  return group === undefined ? option : option.helpGroup(`${group}:`);
 }
 
 /** @param source the option or variable, for error messages */

@@ -24,6 +24,8 @@ export interface Setting<Value, Initial = Value> {
   toText?(value: Value): string;
   /** What `--help` gives as the default of a setting that has no initial value. */
   readonly defaultText?: string | undefined;
+  /** For a switch that also has the option `--no-…`: the description of that option. */
+  readonly negation?: string;
   /** A letter for the option, such as the `k` of `-k`. */
   readonly short?: string;
   /** The option can be repeated, and its environment variable can have several values, separated by commas or spaces. */
@@ -200,6 +202,11 @@ export function flag(description: string): Setting<boolean> {
     fromText: ([given]) => given === undefined || given === 'true' || (given === 'false' ? false : given),
     initial: false,
   };
+}
+
+/** A switch whose default depends on other settings. `--no-…`, or `false` in the configuration file and the environment, turns it off. */
+export function negatableFlag(description: string, negation: string): Setting<boolean, undefined> {
+  return { ...flag(description), negation, initial: undefined };
 }
 
 /**

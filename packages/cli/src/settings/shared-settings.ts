@@ -34,7 +34,10 @@ export const associationSettings = {
       "transport of addresses without sctp://, tcp:// or tls:// (default: auto: TLS with any TLS option; else SCTP in UDP for serve, run and RSPLIB's clients, or if an option needs it; else TCP)",
       transportNames,
     ),
-    scope: text('<name>', 'name of the operation scope, such as production; other names are refused'),
+    scope: text(
+      '<name>',
+      'name of the operation scope, such as production; its registrars refuse other names, and servers or registrars without one',
+    ),
     mtu: byteCount(
       'largest IP packet of SCTP in UDP and sctp-raw (default: 1280, or what path MTU discovery finds)',
       { min: 1_280, max: 65_535 },

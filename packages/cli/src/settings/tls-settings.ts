@@ -1,7 +1,7 @@
 import { readTlsFiles, type TlsFiles } from '@rserpool/pool';
 import { keyFileForm, wrongOption } from './option-file.ts';
 import { writtenName } from './read-settings.ts';
-import { flag, type SettingValues, text } from './setting.ts';
+import { flag, negatableFlag, type SettingValues, text } from './setting.ts';
 
 /** Settings of TLS, for all associations in both directions (RFC 5352 section 9.2, RFC 5353 section 6.2). */
 export const tlsSettings = {
@@ -11,7 +11,10 @@ export const tlsSettings = {
   tlsCertificate: text('<file>', 'PEM certificate of this process, followed by intermediate certificates'),
   tlsKey: text('<file>', 'PEM private key of the certificate'),
   tlsCa: text('<file>', 'PEM certificates of trusted authorities (default: those of Node.js)'),
-  tlsClientCertificates: flag('require client certificates signed by --tls-ca'),
+  tlsClientCertificates: negatableFlag(
+    'require client certificates signed by --tls-ca (default: on with --tls-certificate and --tls-ca)',
+    'accept clients without a certificate, unless there is an access file',
+  ),
   tlsServerName: text(
     '<name>',
     'expected name in server certificates (default: the host name or the address)',
@@ -34,12 +37,12 @@ export function tlsOptions(values: TlsValues, role: TlsRole): TlsFiles | undefin
     certificate: values.tlsCertificate,
     key: values.tlsKey,
     ca: values.tlsCa,
-    clientCertificates: values.tlsClientCertificates || undefined,
+    clientCertificates: values.tlsClientCertificates,
     serverName: values.tlsServerName,
     pskFile: values.tlsPskFile,
     pskIdentity: values.tlsPskIdentity,
   };
-  const hasFiles = Object.values(files).some((value) => value !== undefined);
+  const hasFiles = Object.values(files).some((value) => value !== undefined && value !== false);
   if (hasFiles && values.credential !== undefined)
     throw wrongOption('--credential', 'expected either this or --tls-* options, got both');
   if (!hasFiles && (!values.tls || values.credential !== undefined)) return undefined;

@@ -14,8 +14,8 @@ export const watchedRegistrars = {
 export const watchSettings = {
   statusListen: parsed(
     '<host:port>',
-    'also receive status reports at this UDP address, to show clients and sessions (default port: 2960)',
-    (address) => parseHostAndPort(address, { host: '0.0.0.0', port: componentStatusPort }),
+    'also receive status reports at this UDP address, to show clients and sessions (default host: 127.0.0.1; default port: 2960)',
+    (address) => parseHostAndPort(address, { host: '127.0.0.1', port: componentStatusPort }),
   ),
   interval: withDefault(
     duration('<time>', 'time between two looks at each registrar', { minMs: 100 }),

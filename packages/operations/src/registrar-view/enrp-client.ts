@@ -58,6 +58,8 @@ export function connectEnrp(
 /** Sends requests to a registrar over ENRP, one at a time. It ignores presences and updates, which peers send on their own. */
 export class EnrpClient implements ChannelHandler<EnrpMessage> {
   readonly ownId: number;
+  /** The operation scope that the registrar has named so far. */
+  registrarScope: string | undefined;
   readonly #options: EnrpClientOptions;
   readonly #channel: Channel<EnrpMessage>;
   #association: Association | undefined;
@@ -123,7 +125,10 @@ export class EnrpClient implements ChannelHandler<EnrpMessage> {
 
   onMessage(message: EnrpMessage): void {
     this.#hasAnswered = true;
-    if (message.type === 'presence') this.#denial ??= scopeConflict(this.#options.scope, message.scope);
+    if (message.type === 'presence') {
+      this.registrarScope = message.scope;
+      this.#denial ??= scopeConflict(this.#options.scope, message.scope);
+    }
     if (message.type === 'error') this.#denial ??= denialIn(message.causes);
     if (this.#denial !== undefined) return this.#channel.abort();
     if (this.#awaited?.type !== message.type && message.type !== 'error') return;

@@ -36,8 +36,8 @@ export async function readRegistrar(client: EnrpClient, mayBecomePeer = true): P
     );
 
   let page = await ask();
-  if (page.rejected && mayBecomePeer) {
-    // RSPLIB's registrars answer peers only.
+  if (page.rejected && mayBecomePeer && client.registrarScope === undefined) {
+    // RSPLIB's registrars answer peers only. They have no scope, and a registrar with one would refuse this presence.
     const server = { registrarId: client.ownId, transport: client.localTransport };
     await client.ask(
       { type: 'presence', ...header, replyRequired: true, checksum: 0xffff, server },

@@ -14,8 +14,21 @@ export function denialIn(causes: readonly ErrorCause[]): string | undefined {
   return cause && printable((textFromBytes(cause.data) ?? 'access denied').slice(0, maxDenialCharacters));
 }
 
-/** Why two components must not work together; undefined if they may. One without a name fits every operation scope. */
+/** Why two components must not work together; undefined if they may, as when one of them names no operation scope. */
 export function scopeConflict(own: string | undefined, other: string | undefined): string | undefined {
   if (own === other || own === undefined || other === undefined) return undefined;
   return `the operation scopes differ: '${own}' refuses '${other}'`;
+}
+
+/**
+ * The same for a server or another registrar at a registrar. Those add entries to the handlespace, so they must name its operation scope,
+ * whereas clients and operators need not.
+ */
+export function memberScopeConflict(
+  own: string | undefined,
+  other: string | undefined,
+  member: 'servers' | 'registrars',
+): string | undefined {
+  if (own === undefined || other !== undefined) return scopeConflict(own, other);
+  return `the registrar has the scope '${own}', and refuses ${member} without one; if they belong there, give them RSERPOOL_SCOPE=${own}, --scope or the option 'scope'`;
 }

@@ -178,7 +178,7 @@ export interface RegistrarEngineOptions {
    * accepts such offers (draft-dreibholz-rserpool-enrp-takeover). Default: false.
    */
   readonly takeoverSuggestions?: boolean;
-  /** Name of the operation scope. Components that name another one are refused. Default: none. */
+  /** Name of the operation scope. Components that name another one are refused, and so are servers and registrars that name none. Default: none. */
   readonly scope?: string | undefined;
   /** Told of everything that happens; must not call the engine. */
   readonly onEvent?: (event: RegistrarEvent) => void;

@@ -35,7 +35,7 @@ export class RegistrarStatistics {
   channelsRefused = 0;
   /** Requests and associations that the access rules denied. */
   accessDenials = 0;
-  /** Associations refused because they came from another operation scope. */
+  /** Associations refused because they came from another operation scope, or from a server or registrar without one. */
   scopeConflicts = 0;
   /** Refused requests by the code of their first error cause. */
   readonly rejections = new Map<number, number>();

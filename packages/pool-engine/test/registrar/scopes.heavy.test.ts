@@ -8,12 +8,17 @@ test.each([0, 300, 700, 1_500, 20_000])(
     const world = new RegistrarWorld();
     const production = world.registrar('r1', 1, { scope: 'production', peers: ['r2'] });
     const old = world.registrar('r2', 2, { scope: 'production', peers: ['r1'] });
-    new TestElement(world, 'e1', { elementId: 1, registrars: ['r1'], reregistrationMs: 20 });
+    new TestElement(world, 'e1', {
+      elementId: 1,
+      registrars: ['r1'],
+      reregistrationMs: 20,
+      scope: 'production',
+    });
     world.mustBecomeTrue('replicated', 10_000, () => viewOf(old.engine).length === 1);
     world.kill(old);
     world.clock.runFor(pauseMs);
     const staging = world.registrar('r2', 3, { scope: 'staging' });
-    new TestElement(world, 'e2', { elementId: 2, registrars: ['r2'] });
+    new TestElement(world, 'e2', { elementId: 2, registrars: ['r2'], scope: 'staging' });
     const isMerged = (): boolean =>
       viewOf(staging.engine).some((entry) => entry.includes('/1@')) || viewOf(production.engine).length > 1;
     expect(world.clock.runUntil(isMerged, 15_000)).toBe(false);
@@ -22,14 +27,41 @@ test.each([0, 300, 700, 1_500, 20_000])(
   },
 );
 
-test('a registrar without a name joins one with a name', () => {
+test.each([
+  ['the one without', { peers: [] }, { peers: ['r1'] }],
+  ['the one with', { peers: ['r2'] }, { peers: [] }],
+])('registrars with and without a scope share nothing if %s connects', (_, scoped, unscoped) => {
   const world = new RegistrarWorld();
-  world.registrar('r1', 1, { scope: 'production' });
-  new TestElement(world, 'e1', { elementId: 1, registrars: ['r1'] });
-  const { engine } = world.registrar('r2', 2, { peers: ['r1'] });
-  world.clock.runFor(5_000);
+  const laptop = world.registrar('r2', 2, unscoped);
+  new TestElement(world, 'e2', { elementId: 2, registrars: ['r2'], reregistrationMs: 20 });
+  world.mustBecomeTrue('registered', 20_000, () => viewOf(laptop.engine).length === 1);
+  const { engine } = world.registrar('r1', 1, { scope: 'production', ...scoped });
+  new TestElement(world, 'e1', { elementId: 1, registrars: ['r1'], scope: 'production' });
+  const isMerged = (): boolean =>
+    viewOf(engine).some((entry) => entry.includes('/2@')) || viewOf(laptop.engine).length > 1;
+  expect(world.clock.runUntil(isMerged, 30_000)).toBe(false);
   expect(viewOf(engine)).toEqual(['EchoPool/1@1']);
+  expect(engine.statistics.scopeConflicts).toBeGreaterThan(0);
+  expect(world.log(5_000)).toMatch(
+    /refused by a peer.*refuses registrars without one.*RSERPOOL_SCOPE=production/,
+  );
 });
+
+test.each([0, 300, 1_500])(
+  'a registrar that returns with a scope after %d ms takes no update from its former peer',
+  (pauseMs) => {
+    const world = new RegistrarWorld();
+    const old = world.registrar('r1', 1);
+    world.registrar('r2', 2, { peers: ['r1'] });
+    new TestElement(world, 'e2', { elementId: 2, registrars: ['r2'], reregistrationMs: 20 });
+    world.mustBecomeTrue('replicated', 10_000, () => viewOf(old.engine).length === 1);
+    world.kill(old);
+    world.clock.runFor(pauseMs);
+    const { engine } = world.registrar('r1', 1, { scope: 'production' });
+    expect(world.clock.runUntil(() => viewOf(engine).length > 0, 15_000)).toBe(false);
+    expect(engine.statistics.scopeConflicts).toBeGreaterThan(0);
+  },
+);
 
 test('a registrar that its peer refuses is not ready until it has a peer of its own scope', () => {
   const world = new RegistrarWorld();
@@ -43,9 +75,10 @@ test('a registrar that its peer refuses is not ready until it has a peer of its 
 });
 
 test.each([
-  ['peers', { multicast: true }, 1, false],
+  ['peers', { multicast: true, scope: 'production' }, 1, false],
+  ['with and without a scope', { multicast: true }, 0, true],
   ['of different scopes', { multicast: true, scope: 'staging' }, 0, false],
-  ['unable to find each other', { multicast: false }, 0, true],
+  ['unable to find each other', { multicast: false, scope: 'production' }, 0, true],
 ])('registrars that announce themselves and are %s', (_, options, peers, isSplit) => {
   const world = new RegistrarWorld();
   const { engine } = world.registrar('r1', 1, { multicast: true, scope: 'production' });

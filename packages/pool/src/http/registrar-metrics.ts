@@ -85,7 +85,10 @@ const counters: Readonly<Record<CounterName, readonly [name: string, help: strin
   errorsReceived: ['errors_received', 'Error messages received'],
   channelsRefused: ['channels_refused', 'Associations that a limit refused'],
   accessDenials: ['access_denials', 'Requests and associations that the access file denied'],
-  scopeConflicts: ['scope_conflicts', 'Associations refused because they came from another operation scope'],
+  scopeConflicts: [
+    'scope_conflicts',
+    'Associations refused because they came from another operation scope, or from a server or registrar without one',
+  ],
 };
 
 const gauges = {

@@ -53,9 +53,9 @@ export interface NetworkOptions extends TransportOptions, SctpOptions {
    */
   readonly log?: Log;
   /**
-   * The name of this installation (the RFCs' operation scope), such as 'production'. A registrar refuses servers, clients and other
-   * registrars that name another scope, so a server of 'staging' cannot join production by mistake. Default: RSERPOOL_SCOPE, or none, which
-   * fits every name.
+   * The name of this installation (the RFCs' operation scope), such as 'production'. A registrar with a scope refuses servers and
+   * registrars that have another scope or none, and clients that have another, so nothing joins production by mistake. A registrar without
+   * a scope accepts all. Default: RSERPOOL_SCOPE, or none.
    */
   readonly scope?: string;
   /**

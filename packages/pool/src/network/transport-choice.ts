@@ -41,7 +41,8 @@ export interface TransportOptions extends SecurityOptions {
   readonly transport?: TransportName;
   /**
    * In place of `credential` or `tlsFiles`: `{ client, server }`, the options of Node's `tls.connect` and `tls.createServer` for all
-   * outgoing and incoming TCP connections. Unlike those files, these options are never reloaded. Default: none.
+   * outgoing and incoming TCP connections. Unlike those files, these options are never reloaded. With `server.ca`,
+   * `server.requestCert` defaults to true. Default: none.
    */
   readonly tls?: TlsTransportOptions;
 }

@@ -23,10 +23,7 @@ const tlsVariables: Variables = {
   certificate: ['tls-certificate'],
   key: ['tls-key'],
   ca: ['tls-ca'],
-  clientCertificates: [
-    'tls-client-certificates',
-    (text, variable) => flag(text, variable) === true || undefined,
-  ],
+  clientCertificates: ['tls-client-certificates', flag],
   serverName: ['tls-server-name'],
   pskFile: ['tls-psk-file'],
   pskIdentity: ['tls-psk-identity'],
@@ -100,7 +97,10 @@ export function fixedPort(name: 'listen-port' | 'asap-listen-port', { environmen
 function tlsOfEnvironment(): object {
   const tlsFiles = read(tlsVariables);
   const { tls, ...credential } = read(credentialVariables);
-  const hasFiles = Object.keys(tlsFiles).length > 0 || (tls === true && !('credential' in credential));
+  // RSERPOOL_TLS_CLIENT_CERTIFICATES=false alone does not turn TLS on.
+  const hasFiles =
+    Object.values(tlsFiles).some((value) => value !== false) ||
+    (tls === true && !('credential' in credential));
   return hasFiles ? { ...credential, tlsFiles } : credential;
 }
 

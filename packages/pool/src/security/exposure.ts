@@ -62,7 +62,7 @@ export class Exposure {
     if (protocol === 'sctp') return "TLS does not cover SCTP, so use only the transport 'tls'";
     // An access file denies every peer that has not proved an identity.
     if (rules !== undefined || demandsProof(tls.server ?? {})) return undefined;
-    return "A server certificate does not authenticate clients, so require their certificates too, from a CA of your own ('ca', --tls-ca)";
+    return "A server certificate does not authenticate clients, so require client certificates: name a CA of your own ('ca', --tls-ca), and do not turn 'clientCertificates' off";
   }
 }
 

@@ -9,6 +9,7 @@ import type { TransportOptions } from '../network/transport-choice.ts';
 import { readSecrets } from './credential.ts';
 import type { Secrets } from './credential.ts';
 import type { ReadFile } from './text-file.ts';
+import { withClientCertificates } from './tls-files.ts';
 import { invalidityText, validityOf, warnOfExpiry } from './validity.ts';
 import type { Validity } from './validity.ts';
 import { WatchedFiles } from './watched-files.ts';
@@ -37,7 +38,7 @@ export class Security extends EventEmitter<{
   /** @throws RSerPoolError invalid-argument */
   constructor(options: TransportOptions, log: Log) {
     super();
-    this.#givenTls = options.tls;
+    this.#givenTls = options.tls && withClientCertificates(options.tls);
     this.#log = log;
     if ((options.credential ?? options.tlsFiles ?? options.access) !== undefined) {
       this.files = new WatchedFiles<Secrets>((read, before) => usableSecrets(options, read, before), log);

@@ -14,7 +14,10 @@ export interface TlsFiles {
   readonly key?: string | undefined;
   /** The path of a PEM file with the certificates of the trusted authorities. Default: the authorities that Node trusts. */
   readonly ca?: string | undefined;
-  /** Whether a peer that connects must show a certificate signed by `ca`. Default: true with an access file, and else false. */
+  /**
+   * Whether a peer that connects must show a certificate signed by `ca`; with an access file it always must. With false, a server or
+   * registrar needs `insecure` to listen beyond loopback. Default: true if `certificate` and `ca` are both set.
+   */
   readonly clientCertificates?: boolean | undefined;
   /** The name to expect in the certificate of a peer that this process connects to. Default: the configured host name, or the address. */
   readonly serverName?: string | undefined;
@@ -32,7 +35,8 @@ type NameOf = (option: keyof TlsFiles) => string;
  * @internal
  */
 export function readTlsFiles(files: TlsFiles, nameOf: NameOf, read = readTextFile): TlsTransportOptions {
-  const { certificate, key, ca, clientCertificates = false, serverName, pskFile, pskIdentity } = files;
+  const { certificate, key, ca, serverName, pskFile, pskIdentity } = files;
+  const { clientCertificates = certificate !== undefined && ca !== undefined } = files;
   if (pskFile !== undefined) {
     if (clientCertificates || (certificate ?? key ?? ca ?? serverName) !== undefined)
       throw wrongFile(nameOf('pskFile'), 'expected either certificates or pre-shared keys, got both');
@@ -63,6 +67,13 @@ export function readTlsFiles(files: TlsFiles, nameOf: NameOf, read = readTextFil
     client,
     server: { ...pem, ...(clientCertificates && { requestCert: true, rejectUnauthorized: true }) },
   };
+}
+
+/** As with {@link TlsFiles}, a server with authorities of its own requires client certificates, unless it says `requestCert: false`. */
+export function withClientCertificates(tls: TlsTransportOptions): TlsTransportOptions {
+  const { server } = tls;
+  if (server?.ca === undefined || server.requestCert !== undefined) return tls;
+  return { ...tls, server: { ...server, requestCert: true } };
 }
 
 /** Node.js silently ignores whatever is damaged in a list of authorities. */

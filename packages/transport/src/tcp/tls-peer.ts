@@ -90,11 +90,14 @@ export function authoritiesIn(options: Pick<ConnectionOptions, 'ca'> = {}): Auth
   return authorities;
 }
 
+const withoutClientCertificates =
+  "set 'clientCertificates: false' (--no-tls-client-certificates, RSERPOOL_TLS_CLIENT_CERTIFICATES=false)";
+
 /** Why a server may have refused this side's certificate. The number is that of clientAuth (RFC 5280 section 4.2.1.12). */
 export function whyRefused({ cert }: ConnectionOptions = {}): string {
   const usages = certificatesIn([cert].flat().join('\n'))[0]?.keyUsage;
   return usages?.includes('1.3.6.1.5.5.7.3.2') === false
-    ? "this side's certificate lacks the usage clientAuth, which servers and registrars need too"
+    ? `this side's certificate lacks the usage clientAuth, which servers and registrars need too; issue one that has it, or at the peer, ${withoutClientCertificates}`
     : "this side's certificate may have expired, or be from an authority that the peer does not trust";
 }
 
@@ -133,7 +136,16 @@ const causes: readonly (readonly [pattern: RegExp, refusal: HandshakeRefusal, me
     "the peer's certificate is not from a trusted authority",
   ],
   [/INVALID_PURPOSE/, 'other', "the peer's certificate lacks the usage serverAuth or clientAuth"],
-  [/CERTIFICATE_REQUIRED/, 'other', 'the peer wants a client certificate'],
+  [
+    /CERTIFICATE_REQUIRED/,
+    'other',
+    `the peer wants a client certificate: give this process one of the peer's CA, or at the peer, ${withoutClientCertificates}`,
+  ],
+  [
+    /PEER_DID_NOT_RETURN_A_CERTIFICATE/,
+    'other',
+    `the peer has no client certificate: give it one, or ${withoutClientCertificates}`,
+  ],
   [/BINDER|ILLEGAL_PARAMETER|DECRYPT_ERROR|BAD_RECORD_MAC/, 'other', 'the pre-shared keys differ'],
   [
     /HANDSHAKE_FAILURE|PSK_IDENTITY|NO_SUITABLE_SIGNATURE/,

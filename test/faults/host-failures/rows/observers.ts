@@ -37,7 +37,7 @@ export const observerRows: Rows = {
   },
 
   status: {
-    program: 'rserpool status --json',
+    program: 'rserpool status --json --listen 0.0.0.0',
     printsResults: true,
     async job(job) {
       const report = encodeComponentStatus({

@@ -1,11 +1,11 @@
 import type { AsapMessage, PoolHandle } from '@rserpool/wire';
 import type { AccessRules, Principal } from '../../access/access-rules.ts';
-import { denialCause, scopeConflict } from '../../access/denial.ts';
+import { denialCause, memberScopeConflict, scopeConflict } from '../../access/denial.ts';
 import type { Element } from '../../handlespace/element.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import type { AsapLink } from './asap-link.ts';
 
-/** Keeps out ASAP messages from other operation scopes, and those that the access rules deny (RFC 5355 sections 2.2 to 2.4). */
+/** Keeps out ASAP messages from other operation scopes, servers without a scope, and messages that the access rules deny (RFC 5355 sections 2.2 to 2.4). */
 export class AsapGate {
   readonly #core: RegistrarCore;
 
@@ -17,7 +17,7 @@ export class AsapGate {
   admits(link: AsapLink, message: AsapMessage): boolean {
     if (link.isExpelled) return false;
     const { access, settings } = this.#core;
-    const conflict = 'scope' in message ? scopeConflict(settings.scope, message.scope) : undefined;
+    const conflict = scopeDenial(settings.scope, message);
     if (conflict !== undefined) {
       this.#core.denied('scope', conflict, link.channel);
       this.#expel(link, conflict);
@@ -103,6 +103,11 @@ export class AsapGate {
     link.send({ type: 'error', causes: [denialCause(text)] });
     link.channel.close();
   }
+}
+
+function scopeDenial(own: string | undefined, message: AsapMessage): string | undefined {
+  if (message.type === 'registration') return memberScopeConflict(own, message.scope, 'servers');
+  return 'scope' in message ? scopeConflict(own, message.scope) : undefined;
 }
 
 /** An element's owner, with its alternative names if this association is its own. */

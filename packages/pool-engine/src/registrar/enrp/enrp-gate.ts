@@ -1,7 +1,7 @@
 import { poolHandleText } from '@rserpool/wire';
 import type { DrainRequest, EnrpMessage } from '@rserpool/wire';
 import type { AccessRules } from '../../access/access-rules.ts';
-import { denialCause, denialIn, scopeConflict } from '../../access/denial.ts';
+import { denialCause, denialIn, memberScopeConflict } from '../../access/denial.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import type { EnrpLink } from './enrp-links.ts';
 import { usableNames } from '../../access/spiffe.ts';
@@ -19,13 +19,13 @@ export class EnrpGate {
 
   /** Whether the message is one of a peer. Any other has been dealt with. */
   admits(link: EnrpLink, message: EnrpMessage): boolean {
-    const { access, settings } = this.#core;
+    const { access } = this.#core;
     if (message.type === 'error') link.denial ??= denialIn(message.causes);
     if (link.denial !== undefined) {
       link.channel.close();
       return false;
     }
-    const conflict = message.type === 'presence' ? scopeConflict(settings.scope, message.scope) : undefined;
+    const conflict = this.#scopeDenial(link, message);
     const isPeer = access?.allows(link.channel, 'registrar') !== false && message.type !== 'drain-request';
     if (conflict !== undefined) this.#expel(link, 'scope', conflict);
     else if (isPeer) return true;
@@ -50,6 +50,19 @@ export class EnrpGate {
       const denial = link.isUp && !isOperator ? access.denial(link.channel, 'registrar') : undefined;
       if (denial !== undefined) this.#expel(link, 'access', denial);
     }
+  }
+
+  /** A registrar with a scope begins each association that it opens with a presence. One without may begin with an update. */
+  #scopeDenial(link: EnrpLink, message: EnrpMessage): string | undefined {
+    const { scope } = this.#core.settings;
+    if (message.type === 'presence') {
+      link.hasSentPresence = true;
+      return memberScopeConflict(scope, message.scope, 'registrars');
+    }
+    const isUnannounced = link.openedTo === undefined && !link.hasSentPresence;
+    return isUnannounced && message.type === 'handle-update'
+      ? memberScopeConflict(scope, undefined, 'registrars')
+      : undefined;
   }
 
   #serveOperator(link: EnrpLink, message: EnrpMessage): void {

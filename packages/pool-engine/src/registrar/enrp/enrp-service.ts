@@ -1,6 +1,6 @@
 import { CauseCode } from '@rserpool/wire';
 import type { EnrpMessage, HandleUpdate, MessageTransport, Presence } from '@rserpool/wire';
-import { scopeConflict } from '../../access/denial.ts';
+import { memberScopeConflict } from '../../access/denial.ts';
 import { credibleTransport, transportKey, withoutWildcard } from '../../port/addresses.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import type { EnrpLink } from './enrp-links.ts';
@@ -56,7 +56,7 @@ export class EnrpService {
       this.#core.statistics.unexpectedMessages++;
       return;
     }
-    if (scopeConflict(this.#core.settings.scope, message.scope) !== undefined) return;
+    if (memberScopeConflict(this.#core.settings.scope, message.scope, 'registrars') !== undefined) return;
     const described = message.server?.transport ?? source;
     if (message.senderId === this.#core.id) {
       namesakes.announced(described, source);

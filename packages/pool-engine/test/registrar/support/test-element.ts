@@ -14,6 +14,7 @@ export interface TestElementOptions {
   readonly registrars: readonly string[];
   readonly reregistrationMs?: number;
   readonly lifeMs?: number;
+  readonly scope?: string;
   readonly parameter?: Partial<PoolElementParameter>;
 }
 
@@ -71,6 +72,7 @@ export class TestElement {
   register(): void {
     this.home?.send({
       type: 'registration',
+      ...(this.#options.scope !== undefined && { scope: this.#options.scope }),
       poolHandle: this.poolHandle,
       element: {
         elementId: this.elementId,
