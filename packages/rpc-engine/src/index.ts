@@ -11,6 +11,7 @@ export type { SavedSession } from './client/held-state.ts';
 export type { PendingCall } from './client/pending-call.ts';
 export { withLosses } from './client/server-losses.ts';
 export type { LossCounts } from './client/server-losses.ts';
+export { asDiagnosis, hiddenException, isDiagnosis, usageError } from './diagnoses.ts';
 export { historyNameOf, keyMarkOf, stepKeyMark, tokenNameOf } from './history-name.ts';
 export { measureJson, textHeapBytes } from './json-measure.ts';
 export type { JsonMeasure } from './json-measure.ts';

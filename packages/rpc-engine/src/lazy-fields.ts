@@ -1,6 +1,7 @@
 // A lazy field is an accessor that holds only the field's text, and becomes an ordinary field at its first use. Until then its value does not
 // exist, so no reference can change it, and nothing has to be checked or encoded.
 import { define } from './value-notes.ts';
+import { usageError } from './diagnoses.ts';
 
 interface LazyField {
   readonly state: object;
@@ -18,7 +19,7 @@ export function defineLazy(field: LazyField): void {
   function get(): unknown {
     const own = byGetter.get(get);
     if (own === undefined || getterOf(own.state, name) !== get)
-      throw new TypeError(
+      throw usageError(
         `this.${name} was copied by its property descriptor, which session state does not support. Copy the state with { ...this }.`,
       );
     own.decode();

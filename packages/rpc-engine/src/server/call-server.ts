@@ -1,4 +1,3 @@
-import { redactCredentials } from '@rserpool/pool-engine';
 import type { Message, ServedSession, Timer } from '@rserpool/pool-engine';
 import { BusyMap, runInContext } from '@rserpool/pool-engine/internal';
 import type { ServedSessionHandler } from '@rserpool/pool-engine/internal';
@@ -15,6 +14,7 @@ import { openState } from './opened-state.ts';
 import type { OpenedState } from './opened-state.ts';
 import { OutdatedClient } from './outdated-client.ts';
 import type { CallServerOptions } from './server-options.ts';
+import { reportException } from './application-exceptions.ts';
 
 /** How long a server that leaves waits for its client to close. The client may first have its idle sessions sealed with a new key. */
 const lingerMs = 2_000;
@@ -163,8 +163,7 @@ export class CallServer implements ServedSessionHandler {
       return state;
     } catch (thrown) {
       if (cookie !== undefined) meter?.onStateRefused('unusable');
-      host.log('error', 'no state made', { text: redactCredentials(String(thrown)) });
-      return String(thrown);
+      return `Error: ${reportException(this.#options, 'no state made', thrown)}`;
     }
   }
 

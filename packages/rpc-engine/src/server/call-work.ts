@@ -1,4 +1,4 @@
-import { callFailures, notData } from '../call-failures.ts';
+import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { streamWindow } from '../call-messages.ts';
 import type { AnswerDetails } from '../call-messages.ts';
@@ -17,6 +17,7 @@ import { readResume } from './resume.ts';
 import type { Resume } from './resume.ts';
 import type { Delivered } from './stream-position.ts';
 import { WorkingState } from './working-state.ts';
+import { unserialisable } from './application-exceptions.ts';
 
 /**
  * What the handler of a call has done so far: its changes, items and effects.
@@ -281,7 +282,7 @@ export class CallWork {
       this.#hasCommittedChange = kept?.number !== before;
       return failure && { ...failure, done: 'yes' };
     } catch (thrown) {
-      return { ...notData(thrown), done: 'yes' };
+      return unserialisable(this.#link.options, thrown);
     }
   }
 

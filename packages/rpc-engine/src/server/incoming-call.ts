@@ -1,7 +1,7 @@
 import type { Host } from '@rserpool/pool-engine';
 import { encodeUtf8, runInContext } from '@rserpool/pool-engine/internal';
 import type { ExecutionContext } from '@rserpool/pool-engine/internal';
-import { abortedMidway, callFailures, notData, timedOutInQueue } from '../call-failures.ts';
+import { abortedMidway, callFailures, timedOutInQueue } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { sealMethod, uploadWindow } from '../call-messages.ts';
 import type { CallHead, CallMeta, CallStatus, Departure, Received } from '../call-messages.ts';
@@ -19,6 +19,8 @@ import type { Journal } from './journal.ts';
 import { prepareSave } from './prepare-save.ts';
 import type { RunningCall, ServedCall } from './served-call.ts';
 import type { Continuation } from './stream-position.ts';
+import { usageError } from '../diagnoses.ts';
+import { reportException, unserialisable } from './application-exceptions.ts';
 
 /** What a waiting call costs beside its input. */
 const waitingCallBytes = 512;
@@ -141,7 +143,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   get key(): string {
     if (this.#awaitsOwner)
-      throw new TypeError(
+      throw usageError(
         `${this.method}: 'call.key' depends on the owner, which is not known yet. Read it in the handler, or in a hook after 'await next()'.`,
       );
     return this.#work.identity.readKey();
@@ -357,7 +359,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     try {
       ({ value, form } = encodeResult(this.#link.options.service.packer, this.method, result));
     } catch (thrown) {
-      this.fail({ ...notData(thrown), done: 'yes' });
+      this.fail(unserialisable(this.#link.options, thrown));
       return;
     }
     this.#work.commit((failure) => (failure ? this.fail(failure) : this.#end('result', value, form)));
@@ -414,7 +416,8 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     try {
       state = this.#work.begin();
     } catch (thrown) {
-      this.fail({ code: callFailures.failed, message: `the constructor threw: ${String(thrown)}` });
+      const reason = reportException(this.#link.options, 'no state made', thrown);
+      this.fail({ code: callFailures.failed, message: `the constructor threw: ${reason}` });
       return;
     }
     if (this.method === sealMethod) this.#seal();

@@ -22,6 +22,7 @@ import type { Fields, StateShape } from '../state-fields.ts';
 import { FieldMeasures } from './field-measures.ts';
 import { blockedBy } from './open-calls.ts';
 import type { OpenCalls } from './open-calls.ts';
+import { asDiagnosis } from '../diagnoses.ts';
 
 /** Room for the session's state in a cookie with its seal. */
 const defaultMaxStateBytes = maxCookieBytes - 512;
@@ -95,7 +96,7 @@ export class KeptState {
     else if (this.drawn.length === 0) return;
     // Defaults are saved like a change: the next server would draw another random one.
     const failure = this.unlocked(() => this.replace(state));
-    if (failure !== undefined) throw new RangeError(failure.message);
+    if (failure !== undefined) throw asDiagnosis(new RangeError(failure.message));
     this.#spare = undefined; // a default may be an object that all sessions share
   }
 

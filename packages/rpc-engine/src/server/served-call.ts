@@ -100,5 +100,7 @@ export interface CallService {
   readonly packer?: ResultPacker | undefined;
   /** It names the owner of each call before the handler runs. */
   readonly hasOwners?: boolean;
+  /** What a caller may read of an exception of the application. Default: nothing. */
+  shownMessage?(thrown: unknown): string;
   run(call: ServedCall, state: object): RunningCall;
 }

@@ -28,8 +28,8 @@ interface FailedCall {
 
 /**
  * The error of a failed call. If a handler throws one, the caller gets its `code`, `message` and `data` unchanged. Any other exception
- * reaches the caller with the code 'failed', or 'unfinished' if a step threw it. A Node client gets that exception's message, but a
- * browser does not.
+ * reaches the caller with the code 'failed', or 'unfinished' if a step threw it. Its message stays in the server's log, except
+ * under `testPool`.
  *
  * A failure such as 'timeout' does not mean that the handler did not run. Check {@link CallError.done} before you retry.
  * @example

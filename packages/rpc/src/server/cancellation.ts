@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events';
+import { asDiagnosis } from '@rserpool/rpc-engine';
 import { AsyncContext } from '@rserpool/runtime';
 
 /** The signals of a handler or a step. Most need none, so each is made when it is read. */
@@ -58,7 +59,7 @@ export class Cancellation {
 }
 
 export function abortError(text: string): Error {
-  return new DOMException(text, 'AbortError');
+  return asDiagnosis(new DOMException(text, 'AbortError'));
 }
 
 function newController(): AbortController {

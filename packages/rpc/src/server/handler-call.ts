@@ -1,3 +1,4 @@
+import { usageError } from '@rserpool/rpc-engine';
 import type { RunningCall, ServedCall } from '@rserpool/rpc-engine';
 import { ErrorCode } from '@rserpool/pool';
 import { CallError } from '../calls/call-error.ts';
@@ -139,7 +140,7 @@ export class HandlerCall implements RunningCall {
 
   /** Gives a program that still calls this its upgrade step. */
   checkpoint(): never {
-    throw new TypeError("a call has no 'checkpoint'. Record progress with 'call.step' instead.");
+    throw usageError("a call has no 'checkpoint'. Record progress with 'call.step' instead.");
   }
 
   get hasReadReceived(): boolean {
@@ -156,7 +157,7 @@ export class HandlerCall implements RunningCall {
 
   /** In `add(sku, count)`, `count` is this object. That must not end as a total of "0[object Object]". */
   [Symbol.toPrimitive](): never {
-    throw new TypeError(
+    throw usageError(
       `${this.method}: the second parameter of a handler is its Call. Put all inputs into the first parameter, as one object.`,
     );
   }
@@ -165,9 +166,7 @@ export class HandlerCall implements RunningCall {
     if (this.#isLive) return;
     const { invocation } = this.#steps;
     if (invocation?.isRunning !== true || invocation.plainItems > 0)
-      throw new TypeError(
-        `${this.method}: call 'liveStream(call)' in the handler, before its first 'yield'.`,
-      );
+      throw usageError(`${this.method}: call 'liveStream(call)' in the handler, before its first 'yield'.`);
     this.#steps.exclude("'liveStream'");
     this.#isLive = true;
     this.#served.continues('live');
@@ -245,13 +244,13 @@ export class HandlerCall implements RunningCall {
   /** @throws TypeError if the next run would lack what this one does for the items that it would leave out */
   #continues(): void {
     if (this.#isLive && this.#served.hasEffects)
-      throw new TypeError(
+      throw usageError(
         `${this.method}: a stream that calls 'liveStream' cannot change the session state. Change it in another method.`,
       );
     if (!this.#hasReadReceived) return;
     this.#served.continues();
     if (this.#hasReadKey || this.#served.hasEffects)
-      throw new TypeError(
+      throw usageError(
         `${this.method}: a stream that reads 'call.received' can neither have side effects nor change the state. Use 'call.step' and 'call.stream' instead.`,
       );
   }

@@ -1,5 +1,5 @@
 import { types } from 'node:util';
-import { callFailures } from '@rserpool/rpc-engine';
+import { callFailures, usageError } from '@rserpool/rpc-engine';
 import type { CallFailure, ServedCall } from '@rserpool/rpc-engine';
 import { TransportError } from '@rserpool/pool-engine';
 import { ErrorCode } from '@rserpool/pool';
@@ -18,6 +18,7 @@ import { rejectStreamChange } from './server-hooks.ts';
 import type { CallSteps, StepSettings } from '../steps/call-steps.ts';
 import type { Invocation } from '../steps/invocation.ts';
 import { rejectionOfErrorData } from '../steps/recorded-value.ts';
+import { isMeantForCaller, shownMessage } from './shown-message.ts';
 
 /** A method, and all that its calls need. */
 export interface Handler extends StepSettings {
@@ -70,7 +71,7 @@ export class HandlerRun {
       if (isStream(result)) result = await this.#send(result);
       // The value would hide that the handler goes on to succeed, and its caller would repeat a finished call.
       if (this.#running !== undefined)
-        throw new TypeError(
+        throw usageError(
           "an 'around' hook has returned a value while the handler was still running. Await 'next', or throw a CallError to give up on the call.",
         );
       // A hook that has caught the stream's error would make a part of the items look like all of them.
@@ -112,7 +113,7 @@ export class HandlerRun {
   #next(): Promise<unknown> {
     if (this.#isOver)
       return Promise.reject(
-        new Error(
+        usageError(
           "'next' was called after its hook had ended. Await or return 'next()' in the 'around' hook.",
         ),
       );
@@ -204,7 +205,9 @@ export class HandlerRun {
       return streamEnd;
     } catch (thrown) {
       this.#onThrow(invocation);
-      throw thrown instanceof TransportError ? new CallError(callFailures.notData, thrown.message) : thrown;
+      if (!(thrown instanceof TransportError)) throw thrown;
+      if (!isMeantForCaller(thrown)) this.#logException(thrown);
+      throw new CallError(callFailures.notData, this.#shownMessage(thrown));
     }
   }
 
@@ -217,7 +220,7 @@ export class HandlerRun {
       hasDropped ||= isDropped;
       // After a failover, such a handler would leave out too few items.
       if (hasDropped && call.hasReadReceived)
-        throw new Error(
+        throw usageError(
           `${call.method}: 'mapItems' cannot drop items of a stream that reads 'call.received'. Return a placeholder item, or filter in the handler.`,
         );
       if (!isDropped) yield mapped;
@@ -264,27 +267,37 @@ export class HandlerRun {
     const perhaps = isUnknown ? 'perhaps' : undefined;
     const done = this.#hasReturned ? 'yes' : perhaps;
     if (thrown instanceof CallError && !wouldMislead(thrown, this.#handler.target === undefined)) {
-      const { code, message, data } = thrown;
+      const { code, data } = thrown;
+      if (!isMeantForCaller(thrown)) this.#logException(thrown);
+      const message = this.#shownMessage(thrown);
       const rejection = data === undefined ? undefined : rejectionOfErrorData(data);
       if (rejection === undefined)
         return { code, message, data, done, ...(isChosenFailure(thrown) && { chosen: true }) };
       const text = `${this.#call.method}: its error '${code}' cannot be sent, because ${rejection}`;
       return { code: callFailures.notData, message: text, done };
     }
-    if (!this.#obeysSignal(thrown))
-      HandlerCall.runInContext(this.#call, () =>
-        this.#handler.log('error', 'handler threw', {
-          text: formatThrown(thrown),
-          method: this.#call.method,
-        }),
-      );
-    const message = thrown instanceof CallError ? innerMessageOf(thrown) : messageOf(thrown);
+    this.#logException(thrown);
+    const message = thrown instanceof CallError ? innerMessageOf(thrown) : this.#shownMessage(thrown);
+    return { code: callFailures.failed, message: message + this.#hintFor(thrown), done };
+  }
+
+  #shownMessage(thrown: unknown): string {
+    return shownMessage(thrown, this.#handler.testing !== undefined);
+  }
+
+  #logException(thrown: unknown): void {
+    if (this.#obeysSignal(thrown)) return;
+    HandlerCall.runInContext(this.#call, () =>
+      this.#handler.log('error', 'handler threw', { text: formatThrown(thrown), method: this.#call.method }),
+    );
+  }
+
+  #hintFor(thrown: unknown): string {
     // These are V8's texts for `pay(call)`, which has got the input in place of its Call.
     const lacksCall =
       this.#handler.method.length === 1 &&
-      /\(reading 'step'\)$|\bcall\.(step|stream) is not a function/.test(message);
-    const hint = lacksCall ? `: the Call comes second, as in ${this.#call.method}(input, call)` : '';
-    return { code: callFailures.failed, message: message + hint, done };
+      /\(reading 'step'\)$|\bcall\.(step|stream) is not a function/.test(messageOf(thrown));
+    return lacksCall ? ` (the Call comes second, as in ${this.#call.method}(input, call))` : '';
   }
 }
 
@@ -294,5 +307,5 @@ function nameOfOwner(owner: unknown): string | undefined {
   if (typeof owner === 'string') return owner;
   if (typeof owner === 'bigint' || (typeof owner === 'number' && Number.isSafeInteger(owner)))
     return String(owner);
-  throw new TypeError(`'owner' must return a string, an integer or undefined, got ${messageOf(owner)}`);
+  throw usageError(`'owner' must return a string, an integer or undefined, got ${messageOf(owner)}`);
 }

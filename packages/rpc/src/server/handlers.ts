@@ -1,5 +1,5 @@
 import { types } from 'node:util';
-import { ResultPacker } from '@rserpool/rpc-engine';
+import { ResultPacker, usageError } from '@rserpool/rpc-engine';
 import type { CallService, RunningCall, ServedCall } from '@rserpool/rpc-engine';
 import type { Log } from '@rserpool/pool';
 import { wrongArgument } from '@rserpool/pool/internal';
@@ -14,6 +14,7 @@ import { checkStateClass } from './state-class.ts';
 import type { SessionClass } from './state-class.ts';
 import { StepMonitor } from '../steps/step-monitor.ts';
 import type { StepTestOptions } from '../steps/test-checks.ts';
+import { shownMessage } from './shown-message.ts';
 
 /** Runs the methods of an object, or of a class with an instance for each session. */
 export class Handlers implements CallService {
@@ -31,6 +32,7 @@ export class Handlers implements CallService {
   readonly #handlers = new Map<string, Handler>();
   readonly #pool: string;
   readonly #context: unknown;
+  readonly #isTest: boolean;
   /** `serve('carts', new Cart())` is right for calls without a session, and most likely a mistake for others. */
   #warnsOfSessions: boolean;
 
@@ -78,11 +80,16 @@ export class Handlers implements CallService {
     this.migrate = options.migrate && inPlace(options.migrate);
     this.#pool = pool;
     this.#context = options.context;
+    this.#isTest = testing !== undefined;
     this.#warnsOfSessions = Session === undefined && ancestryOf(target).own.length > 1;
   }
 
   hasMethod(name: string): boolean {
     return this.#handlers.has(name);
+  }
+
+  shownMessage(thrown: unknown): string {
+    return shownMessage(thrown, this.#isTest);
   }
 
   run(served: ServedCall, state: object): RunningCall {
@@ -125,12 +132,12 @@ function inPlace(migrate: (state: never, stored: never) => unknown): CallService
     const result = migrate(state as never, stored as never);
     if (result instanceof Promise) {
       result.catch(() => undefined);
-      throw new TypeError(
+      throw usageError(
         "'migrate' must not be async. Update the state synchronously, and do any I/O in a handler.",
       );
     }
     if (typeof result === 'object' && result !== null && result !== state)
-      throw new TypeError(
+      throw usageError(
         "'migrate' has returned an object, which would be ignored. Change its first argument in place, and return nothing.",
       );
   };

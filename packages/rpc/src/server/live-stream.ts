@@ -1,3 +1,4 @@
+import { usageError } from '@rserpool/rpc-engine';
 import type { Call } from '../calls/call-types.ts';
 import { declareLive } from './handler-call.ts';
 
@@ -28,7 +29,7 @@ import { declareLive } from './handler-call.ts';
 export function liveStream(call: Call): void {
   const declare: unknown = Reflect.get(Object(call) as object, declareLive);
   if (typeof declare !== 'function')
-    throw new TypeError(
+    throw usageError(
       "liveStream: expected the handler's second parameter, as in 'async *onSale(input, call) { liveStream(call); … }'",
     );
   declare.call(call);

@@ -1,4 +1,5 @@
 // What a server's hooks see of a stream: `next` ends after its last item, and no hook may iterate or replace it.
+import { usageError } from '@rserpool/rpc-engine';
 import { checkedHook } from '../calls/checked-hook.ts';
 import { nested, streamEnd } from '../calls/hooks.ts';
 import type { ServerHook } from '../calls/hooks.ts';
@@ -14,12 +15,12 @@ const endOfStream = Object.freeze({
 export function serverHookOf(around: ServerHook | readonly ServerHook[]): ServerHook | undefined {
   const hooks = [around]
     .flat()
-    .map((hook) => keepingStreams(checkedHook(hook, (_, text) => new TypeError(text))));
+    .map((hook) => keepingStreams(checkedHook(hook, (_, text) => usageError(text))));
   return hooks.length === 0 ? undefined : nested(hooks);
 }
 
 export function rejectStreamChange(): never {
-  throw new TypeError(
+  throw usageError(
     "an 'around' hook cannot iterate or replace a stream, because 'next' resolves after the items have been sent. Return the result of 'next' unchanged, and change items with the option 'mapItems'.",
   );
 }

@@ -1,3 +1,4 @@
+import { asDiagnosis } from '@rserpool/rpc-engine';
 import type { Journal, ServedCall } from '@rserpool/rpc-engine';
 import { CallError, errorOfCall } from '../calls/call-error.ts';
 import type { Cancellation } from '../server/cancellation.ts';
@@ -59,7 +60,7 @@ export class CallSteps implements InvocationOwner {
   /** Ends a handler for which nobody waits. For a stream, that is the same as being left at a `yield`. */
   get stopError(): Error {
     return (this.#stopError ??= Object.assign(
-      new Error('the caller has aborted the call, timed out or disconnected'),
+      asDiagnosis(new Error('the caller has aborted the call, timed out or disconnected')),
       {
         name: 'AbortError',
       },

@@ -1,3 +1,4 @@
+import { usageError } from '@rserpool/rpc-engine';
 import type { ServedCall } from '@rserpool/rpc-engine';
 import { formatThrown, never } from '@rserpool/pool/internal';
 import { isCausedByDiscard, runScope } from './discarded-rejections.ts';
@@ -84,7 +85,7 @@ export class Invocation implements RunScope {
     this.#conflict ??= what;
     if (this.run === undefined) return;
     this.run.halt(`steps cannot be used in a call with ${what}`);
-    throw new TypeError(`${this.owner.served.method}: steps cannot be used in a call with ${what}`);
+    throw usageError(`${this.owner.served.method}: steps cannot be used in a call with ${what}`);
   }
 
   step(name: string, action: (step: Step) => unknown, options?: StepOptions): Promise<unknown> {
@@ -156,7 +157,7 @@ export class Invocation implements RunScope {
 }
 
 export function outsideHandler({ method }: ServedCall): TypeError {
-  return new TypeError(
+  return usageError(
     `${method}: a step cannot start in a hook, or after the handler has ended. Start and await each step inside the handler.`,
   );
 }

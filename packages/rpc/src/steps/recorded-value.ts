@@ -1,7 +1,6 @@
 // How the outcomes of steps are written to the journal, and read from it. The first run gets the recorded copy too, so that no replay can
 // differ from it.
-import { decodeText, textOfValue, withinLimit } from '@rserpool/rpc-engine';
-import { messageOf } from '@rserpool/runtime';
+import { decodeText, isDiagnosis, textOfValue, usageError, withinLimit } from '@rserpool/rpc-engine';
 import { CallError, matchesSubclass } from '../calls/call-error.ts';
 import type { EncodedOutcome } from './step-log.ts';
 import { restoreShape } from './stored-error-classes.ts';
@@ -27,7 +26,7 @@ export function plainTextOf(value: unknown, name: string): string {
 export function encodeError(error: CallError): EncodedOutcome {
   const rejection = rejectionOfStepError(error);
   if (rejection !== undefined)
-    throw new TypeError(`its error cannot be recorded, because ${rejection}`, { cause: error });
+    throw usageError(`its error cannot be recorded, because ${rejection}`, { cause: error });
   const record: ErrorRecord = { code: error.code, message: error.message, data: error.data };
   return { kind: 'error', text: plainTextOf(record, 'error') };
 }
@@ -48,7 +47,7 @@ export function rejectionOfErrorData(data: unknown): string | undefined {
     plainTextOf(data, 'error.data');
     return undefined;
   } catch (thrown) {
-    return messageOf(thrown);
+    return isDiagnosis(thrown) ? thrown.message : 'reading its data has thrown an exception';
   }
 }
 

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { decodeText, sortedForm, stepKeyMark, textOfValue } from '@rserpool/rpc-engine';
+import { decodeText, sortedForm, stepKeyMark, textOfValue, usageError } from '@rserpool/rpc-engine';
 import type { EncodedValue, ServedCall } from '@rserpool/rpc-engine';
 import { Cancellation } from '../server/cancellation.ts';
 import type { ParentCall } from '../calls/parent-call.ts';
@@ -94,7 +94,7 @@ export class RunningStep implements ParentCall {
     const isRetry =
       earlier?.state === 'failed' && isDeepStrictEqual(sortedForm(earlier.input), sortedForm(input));
     if (earlier !== undefined && !isRetry)
-      throw new TypeError(
+      throw usageError(
         `it calls '${method}' of pool '${pool}' twice, with one idempotency key. Give each call a step of its own. To retry a failed call, send the same input or use the step's option 'retries'.`,
       );
     calls.set(target, { input, state: 'pending' });
@@ -123,7 +123,7 @@ export class RunningStep implements ParentCall {
       repeated === this.#recorded.length || (repeated === 0 && this.hasReadParts);
     const parts = await source(this);
     if (!isIterable(parts))
-      throw new TypeError(
+      throw usageError(
         "its source must return an iterable, such as a generator or 'response.body'. For a single value, use 'call.step'.",
       );
     for await (const part of cancellableParts(parts, this.signal)) {
@@ -132,7 +132,7 @@ export class RunningStep implements ParentCall {
       else break;
     }
     if (!isBehind())
-      throw new TypeError(
+      throw usageError(
         "its source ran again, and did not repeat the recorded parts. Make the source deterministic, or read 'parts' and resume after them.",
       );
   }

@@ -1,3 +1,4 @@
+import { asDiagnosis } from '@rserpool/rpc-engine';
 import type { ServedCall } from '@rserpool/rpc-engine';
 import type { Timer } from '@rserpool/pool-engine';
 import { deferred } from '@rserpool/pool/internal';
@@ -130,7 +131,9 @@ export class StepExecution {
     const { timeoutMs = Infinity } = this.definition.options;
     const onTimeout = (): void =>
       this.failAttempt(
-        new DOMException(`timed out after ${timeoutMs} ms, which is its 'timeoutMs'`, 'TimeoutError'),
+        asDiagnosis(
+          new DOMException(`timed out after ${timeoutMs} ms, which is its 'timeoutMs'`, 'TimeoutError'),
+        ),
       );
     const timer = timeoutMs < Infinity ? this.#owner.served.host.setTimer(timeoutMs, onTimeout) : undefined;
     this.#enter({ name: 'working', timer });

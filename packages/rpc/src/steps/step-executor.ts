@@ -1,8 +1,8 @@
 import { textOfValue } from '@rserpool/rpc-engine';
 import { redactCredentials } from '@rserpool/pool-engine';
 import { deferred, formatThrown } from '@rserpool/pool/internal';
-import { messageOf } from '@rserpool/runtime';
 import { isTerminalError } from '../server/inner-errors.ts';
+import { shownMessage } from '../server/shown-message.ts';
 import type { MovePolicy } from './move-policy.ts';
 import { ReconciliationRequired, checkKeyAge } from './reconciliation.ts';
 import { encodeError, plainTextOf } from './recorded-value.ts';
@@ -195,6 +195,6 @@ export class StepExecutor {
     const { host, method, key } = this.#context.served;
     host.log('error', 'step threw', { text: formatThrown(thrown), method, step: name, key });
     if (kind === 'source') await this.#cursor.whenRead(); // the reader may leave before it gets to the failure
-    this.#run.halt(`step '${name}': ${messageOf(thrown)}`, thrown);
+    this.#run.halt(`step '${name}': ${shownMessage(thrown, this.#context.checks !== undefined)}`, thrown);
   }
 }

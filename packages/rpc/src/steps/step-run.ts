@@ -1,4 +1,4 @@
-import { graceMs } from '@rserpool/rpc-engine';
+import { graceMs, usageError } from '@rserpool/rpc-engine';
 import type { Timer } from '@rserpool/pool-engine';
 import { never } from '@rserpool/pool/internal';
 import { messageOf, nextTick } from '@rserpool/runtime';
@@ -360,7 +360,7 @@ export class StepRun implements ExecutorOwner {
     const text = `step '${name}' starts inside the function of step '${outerName}', which a replay skips. Group steps with an ordinary function instead.`;
     this.halt(text);
     const outer = this.executor.active('step').find(({ definition }) => definition.name === outerName);
-    outer?.failAttempt(new TypeError(text));
+    outer?.failAttempt(usageError(text));
   }
 
   #request(name: string, recorded: Outcome | undefined): Promise<Outcome> {

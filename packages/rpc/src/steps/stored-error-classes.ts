@@ -1,6 +1,7 @@
 // Reads stored journals whose errors have classes and fields (docs/reference/formats/calls.md). Nothing writes those any more, but a replay
 // must take the branches that the first run took. Classes are recorded by name, and are matched when the handler uses `instanceof`.
 import { inspect } from 'node:util';
+import { usageError } from '@rserpool/rpc-engine';
 import { CallError, matchesSubclass } from '../calls/call-error.ts';
 import type { ErrorClass } from '../calls/call-error.ts';
 import { asDiscardError } from './discarded-rejections.ts';
@@ -55,7 +56,7 @@ export function restoreShape(
     if (isAmbiguous(name)) {
       const message = `Two subclasses of CallError are named '${name}', so 'instanceof' cannot tell them apart in a replay. Compare 'error.code' instead.`;
       onMisuse(message);
-      throw asDiscardError(new TypeError(message));
+      throw asDiscardError(usageError(message));
     }
     const unmatched = classes.slice(0, depth);
     Reflect.setPrototypeOf(error, withMissingMembers(prototype, unmatched, onMisuse));
@@ -80,7 +81,7 @@ function withMissingMembers(
   const fail = (className: string, member: string): never => {
     const message = `the ${member} of a step's error is only available after 'error instanceof ${className}'. Add that check, or use an instance field or a getter.`;
     onMisuse(message);
-    throw new TypeError(message);
+    throw usageError(message);
   };
   class StandIn extends (base.constructor as typeof CallError) {}
   for (const { name, methods, statics = [] } of classes.toReversed()) {

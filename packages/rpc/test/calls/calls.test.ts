@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { hiddenException } from '@rserpool/rpc-engine';
 import { until } from '@rserpool/testkit/until';
 import { expect, expectTypeOf, onTestFinished, test, vi } from 'vitest';
 import { CallError, connect, serve } from '../../src/index.ts';
@@ -72,7 +73,7 @@ test('a call that fails changes nothing, and its caller gets the error', async (
   const order = open<typeof Order>(await serveHere(Order, { log })).session();
   expect(await order.add({ apples: 99 })).toBe(99);
   await expect(order.add({ apples: 2 })).rejects.toMatchObject({ code: 'sold-out', data: { left: 98 } });
-  await expect(order.break()).rejects.toMatchObject({ code: 'failed', message: 'a mistake' });
+  await expect(order.break()).rejects.toMatchObject({ code: 'failed', message: hiddenException });
   expect(await order.add({ apples: 0 })).toBe(99);
   expect(log).toHaveBeenCalledWith('error', 'handler threw', expect.objectContaining({ method: 'break' }));
 });

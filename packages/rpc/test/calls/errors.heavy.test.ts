@@ -1,8 +1,9 @@
 import { once } from 'node:events';
 import { inspect } from 'node:util';
-import { expect, test, vi } from 'vitest';
-import { CallError, saveSession } from '../../src/index.ts';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { CallError, saveSession, silent } from '../../src/index.ts';
 import type { Call, ClientHook } from '../../src/index.ts';
+import { testPool } from '../../src/testing.ts';
 import { all, failureOf, servedPool } from '../calls-world.ts';
 
 const thrownBy = (call: Promise<unknown>): Promise<CallError> =>
@@ -143,5 +144,7 @@ test("two copies of the package understand each other's errors", async () => {
 
 test('an AggregateError without a message gives the messages of its errors', async () => {
   const query = () => Promise.reject(new AggregateError([new Error('no IPv6'), new Error('no IPv4')]));
-  await expect((await servedPool({ query })).pool.query()).rejects.toThrow('no IPv6; no IPv4');
+  const pool = await testPool({ query }, { methods: ['query'], log: silent });
+  onTestFinished(() => pool.close());
+  await expect(pool.query()).rejects.toThrow('no IPv6; no IPv4');
 });

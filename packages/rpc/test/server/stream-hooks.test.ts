@@ -68,7 +68,7 @@ test('a stream runs in the async context of its hook, which sees its error', asy
   const read = async (): Promise<void> => {
     for await (const item of pool.names()) items.push(item);
   };
-  await expect(read()).rejects.toThrow('late');
+  await expect(read()).rejects.toMatchObject({ code: 'failed' });
   expect([items, seen]).toEqual([['first', 'anna'], ['Error: late']]);
   user.disable();
 });
@@ -101,6 +101,6 @@ test('mapItems runs inside the hooks, and its error undoes the stream', async ()
     mapItems: (item) => (item === 3 ? Promise.reject(new Error('secret')) : item),
   });
   const meter = pool.session();
-  await expect(all(meter.run())).rejects.toThrow('secret');
+  await expect(all(meter.run())).rejects.toMatchObject({ code: 'failed' });
   expect([seen, await meter.read()]).toEqual([['Error: secret'], 0]);
 });

@@ -122,10 +122,13 @@ test('a promise in place of the function of a step is named', async () => {
 
 test('a retry does not take a stream that was cancelled for an empty one', async () => {
   const body = new ReadableStream();
-  const { order } = await servedOrder((call) =>
-    all(call.stream('body', () => body, { timeoutMs: 5, retries: 1, retryDelayMs: 0 })),
+  const log = vi.fn();
+  const { order } = await servedOrder(
+    (call) => all(call.stream('body', () => body, { timeoutMs: 5, retries: 1, retryDelayMs: 0 })),
+    { log },
   );
-  await expect(order.run(0)).rejects.toThrow('locked');
+  await expect(order.run(0)).rejects.toMatchObject({ code: 'unfinished' });
+  expect(JSON.stringify(log.mock.calls)).toContain('locked');
 });
 
 test('a web stream with its own iterator is read through it', async () => {

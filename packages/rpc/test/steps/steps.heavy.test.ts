@@ -81,7 +81,7 @@ describe('a call with steps', () => {
     const { pool, newClient, runs, keys, fail } = await shop();
     const first = pool.session();
     fail('ship');
-    await expect(first.checkOut({ a: 1, b: 2 })).rejects.toThrow("step 'ship': away");
+    await expect(first.checkOut({ a: 1, b: 2 })).rejects.toThrow("step 'ship': the server's log has");
     const cart = newClient().session({ from: await first.save() });
     const blocked = { code: 'unfinished', data: { method: 'checkOut', input: { a: 1, b: 2 } } };
     await expect(cart.add()).rejects.toMatchObject(blocked);
