@@ -18,7 +18,7 @@ import { allPolicies } from './experiments/policies.ts';
 
 export { readBatch, readOutcomes, writeBatches } from './campaign/batches.ts';
 export { Campaign, runExperiment } from './campaign/campaign.ts';
-export type { RunOptions } from './campaign/campaign.ts';
+export type { RunOptions } from './campaign/run-options.ts';
 export type { Runner } from './campaign/task.ts';
 export { drawFigure, drawSvg } from './drawing.ts';
 export { pointsOf, vary } from './experiment.ts';

@@ -68,3 +68,7 @@ test('an experiment with a policy file is not reported before the policy is chec
   const experiments = [study('own', '1', `policy=${policy}`), study('b', '2'), study('c', '3')];
   expect(await eventsOf(experiments, { repetitions: 1 }, '3/1')).toEqual(['round', '1/1', '2/1', 'b has 1']);
 });
+
+test('a campaign rejects an unknown option', () => {
+  expect(() => new Campaign([], { repetition: 3 } as object)).toThrow("there is no option 'repetition'");
+});

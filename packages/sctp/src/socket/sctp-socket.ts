@@ -10,8 +10,14 @@ import { openUdpLink } from '../link/open-udp-link.ts';
 import type { OpenUdpLinkOptions } from '../link/open-udp-link.ts';
 import type { SharedLink } from '../link/shared-link.ts';
 import type { UdpLink } from '../link/udp-link.ts';
-import { rejectRemovedOptions, rejectRemovedVariable } from '../removed-options.ts';
+import { rejectRemovedVariable } from '../removed-options.ts';
 import { SctpError } from '../sctp-error.ts';
+import {
+  bindOptionNames,
+  connectOptionNames,
+  rejectUnknownOptions,
+  socketOptionNames,
+} from './option-names.ts';
 import { peerAddressOf } from './peer.ts';
 import type { Peer } from './peer.ts';
 import { SocketAssociation } from './socket-association.ts';
@@ -81,7 +87,10 @@ export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDispos
    * an address; `invalid-argument` or `socket-failed`.
    */
   static bind(options: BindOptions = {}): Promise<SctpSocket> {
-    return new Promise((resolve) => resolve(new SctpSocket(options, options.backlog ?? 1_024)));
+    return new Promise((resolve) => {
+      rejectUnknownOptions('SctpSocket.bind', options, bindOptionNames);
+      resolve(new SctpSocket(options, options.backlog ?? 1_024));
+    });
   }
 
   /**
@@ -102,9 +111,10 @@ export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDispos
     peer: Peer,
     options: SocketOptions & SocketConnectOptions = {},
   ): Promise<SocketAssociation> {
+    rejectUnknownOptions('SctpSocket.connect', options, { ...socketOptionNames, ...connectOptionNames });
     const socket = new SctpSocket({ udpPort: 0, ...options }, undefined);
     try {
-      const association = await socket.connect(peer, options);
+      const association = await socket.#connect(peer, options);
       void association.down.then(() => socket.#linger());
       return association;
     } catch (error) {
@@ -114,7 +124,6 @@ export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDispos
   }
 
   private constructor(options: SocketOptions, backlog: number | undefined) {
-    rejectRemovedOptions(options);
     rejectRemovedVariable();
     const log = options.log && guardedLog(options.log);
     const { link, closeTimeoutMs = defaultCloseTimeoutMs, processingTimeoutMs } = options;
@@ -176,6 +185,11 @@ export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDispos
    * @throws SctpError unreachable; aborted, with the signal's reason as cause; already-connected; closed
    */
   async connect(peer: Peer, options: SocketConnectOptions = {}): Promise<SocketAssociation> {
+    rejectUnknownOptions('connect', options, connectOptionNames);
+    return this.#connect(peer, options);
+  }
+
+  async #connect(peer: Peer, options: SocketConnectOptions): Promise<SocketAssociation> {
     const { signal } = options;
     const address = await peerAddressOf(peer);
     if (this.#phase !== 'open') throw new SctpError('closed', 'the socket is closed');

@@ -16,6 +16,16 @@ test.each([
   expect(() => new NodeHost(undefined, removed as never)).toThrow(text);
 });
 
+test('sockets reject an unknown option', async () => {
+  const peer = { host: '127.0.0.1', port: 1 };
+  const unknown: object = { timeout: 5 };
+  const text = "there is no option 'timeout'";
+  await expect(SctpSocket.bind({ ...loopback, ...unknown })).rejects.toThrow(text);
+  await expect(SctpSocket.connect(peer, { ...loopback, ...unknown })).rejects.toThrow(text);
+  await using socket = await SctpSocket.bind(loopback);
+  await expect(socket.connect(peer, unknown)).rejects.toThrow(text);
+});
+
 test('sockets and openUdpLink reject RSERPOOL_COMPATIBILITY', async () => {
   vi.stubEnv('RSERPOOL_COMPATIBILITY', '0.2');
   const message = `RSERPOOL_COMPATIBILITY: ${upgradeStep}`;

@@ -15,36 +15,11 @@ import { codeHash, hashOf } from './code-files.ts';
 import { PolicyChecks } from './policy-checks.ts';
 import { PolicyCodes } from './policy-codes.ts';
 import { repeatRuns } from './repeat-check.ts';
+import { checkRunOptions } from './run-options.ts';
+import type { RunOptions } from './run-options.ts';
 import { RunStore } from './run-store.ts';
 import { toJson } from './task.ts';
 import type { Failure, Outcome, Runner, Task } from './task.ts';
-
-/** Options of {@link runExperiment} and {@link Campaign}. */
-export interface RunOptions extends RepetitionOptions {
-  /** The number of worker threads. Default: one for each processor. */
-  readonly workers?: number;
-  /** Executes the runs in place of worker threads. Runs that check a custom policy are still repeated in threads. */
-  readonly runner?: Runner;
-  /** The path of a file that caches the result of every run. Cached runs are not repeated. */
-  readonly store?: string;
-  /** The program's version, which is stored with each run. */
-  readonly version?: string;
-  /** Aborts the campaign, whose promise then rejects. */
-  readonly signal?: AbortSignal;
-  /** Gets the share that is done, from 0 to 1. It can fall when results turn out to vary more than expected. */
-  readonly onProgress?: (share: number) => void;
-  /**
-   * Called once for each experiment, as soon as it is complete. With this option, the runs of one experiment start before those of the next. An
-   * experiment with a policy file is complete only at the campaign's end, when the policy has been checked.
-   */
-  readonly onResult?: (result: ExperimentResult) => void;
-  /** Called for each point at which a run fails. The other points are finished, and the point gets a `failure`. Without this, the promise is rejected. */
-  readonly onFailure?: (text: string, stack: string) => void;
-  /** Receives warnings about discarded stored runs, non-deterministic policies and stalled runs. Default: `process.emitWarning`. */
-  readonly onWarning?: (text: string) => void;
-  /** A run of a custom policy in a thread fails if its virtual time stands still for this long. Default: never. */
-  readonly stallTimeoutMs?: number;
-}
 
 /** Points that get the same number of runs, so that their line has no steps from that. */
 interface Curve {
@@ -80,8 +55,9 @@ export class Campaign {
   readonly #pendingKeys = new Map<Experiment, Set<string>>();
   readonly #results = new Map<Experiment, ExperimentResult>();
 
-  /** @throws RangeError for a point that cannot be simulated, before anything runs */
+  /** @throws RangeError for an unknown option, or a point that cannot be simulated, before anything runs */
   constructor(experiments: readonly Experiment[], options: RunOptions = {}) {
+    checkRunOptions(options);
     this.#experiments = experiments;
     this.#options = options;
     this.#curves = experiments.flatMap((experiment) => curvesOf(experiment, options));
