@@ -73,7 +73,7 @@ describe('TLS', () => {
     expect(options?.server).not.toHaveProperty('servername');
   });
 
-  withCertificates('accepts any client without --tls-client-certificates', async () => {
+  withCertificates('accepts any client without --tls-ca', async () => {
     const options = await tls('listens', '--tls-certificate', certificate, '--tls-key', key);
     expect(options?.server).not.toHaveProperty('requestCert');
   });
