@@ -128,7 +128,7 @@ test.skipIf(isMissing)(
   async () => {
     const folder = mkdtempSync(join(tmpdir(), 'rserpool-machines-'));
     const temporary = { TMPDIR: mkdtempSync(join(folder, 'tmp-')) };
-    const lan = new Lan();
+    const lan = new Lan({ insecure: false });
     onTestFinished(async () => {
       await lan.close();
       rmSync(folder, { recursive: true });

@@ -71,6 +71,7 @@ async function install(): Promise<void> {
     HOME: folder,
     TMPDIR: folder,
     RSERPOOL_KEY: randomBytes(32).toString('hex'),
+    RSERPOOL_INSECURE: String(values.transport !== 'tls'),
     RSERPOOL_REGISTRAR: `${addresses.peers}:3863`,
     ...(values.transport === 'tls' && { RSERPOOL_CREDENTIAL: join(folder, 'keys/anybody') }),
   });

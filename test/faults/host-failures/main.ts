@@ -146,6 +146,7 @@ async function runRow(
     detached: true, // else a frozen program could bring SIGHUP upon the caller's whole process group
     env: {
       PATH: process.env['PATH'],
+      RSERPOOL_INSECURE: 'true', // for the peers in that process; the machines of its LAN set it themselves
       RSERPOOL_KEY: randomBytes(32).toString('hex'),
       ...(transport === 'tls' && { RSERPOOL_CREDENTIAL: join(folder, 'keys/anybody') }),
     },

@@ -65,7 +65,7 @@ describe.skipIf(lacks(whyNoNetworks()))('a reader who follows the instructions',
   beforeAll(async () => {
     directory = mkdtempSync(join(tmpdir(), 'rserpool-guide-'));
     clone = mkdtempSync(join(tmpdir(), 'rserpool-clone-'));
-    lan = new Lan();
+    lan = new Lan({ insecure: false });
     packTarball();
     await follow(guide.setup);
   }, limitMs);

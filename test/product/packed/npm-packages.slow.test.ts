@@ -346,7 +346,7 @@ test('a custom policy is compared with least used, and the same file then select
 test.skipIf(lacks(whyNoNetworks(), missingSshd(), missingProgram('povray', 'nft')))(
   'one command renders a film on two hosts that admit only SSH, while one of them is killed',
   async () => {
-    const lan = new Lan();
+    const lan = new Lan({ insecure: false });
     onTestFinished(() => lan.close());
     const film = join(project, 'film');
     cpSync(join(root, 'examples/05-run/scene.pov'), join(film, 'scene.pov'));

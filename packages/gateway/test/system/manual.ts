@@ -47,7 +47,7 @@ export class Shell {
 
   /** On the only machine of a network, until the test ends. */
   static open(): Shell {
-    const lan = new Lan();
+    const lan = new Lan({ insecure: false });
     const folder = mkdtempSync(join(tmpdir(), 'gateway-'));
     const shell = new Shell(lan.machine(1), folder);
     onTestFinished(async () => {

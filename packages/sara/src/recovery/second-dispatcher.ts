@@ -18,7 +18,7 @@ export interface PartnerOptions extends PartnershipOptions {
   readonly listen: string;
   /** Where the other one listens. */
   readonly address: string;
-  /** With keys, so that nobody else can tell it about calls. Without TLS, anybody who reaches `listen` can. The default transport is 'sctp-udp'. */
+  /** With keys, so that nobody else can tell it about calls. Without TLS, `listen` must be a loopback address. The default transport is 'sctp-udp'. */
   readonly network?: Pick<NetworkOptions, 'transport' | 'tls' | 'log'>;
 }
 

@@ -33,7 +33,7 @@ class Office {
   readonly dispatchers: CliProcess[] = [];
   /** Kamailio's processes, by address. */
   readonly servers = new Map<string, ChildProcess>();
-  readonly #lan = new Lan();
+  readonly #lan = new Lan({ insecure: false });
   readonly #machines = [this.#lan.machine(2), this.#lan.machine(3)] as const;
   #options: readonly string[] = [];
 
