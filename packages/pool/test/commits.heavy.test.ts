@@ -290,7 +290,8 @@ describe('mistakes', () => {
       [first, state, /commit: expected/],
       [first, { stat: state }, /stat/],
       [first, { state: 'x' }, /Uint8Array/],
-      [first, { state: { private: state } }, /Uint8Array/],
+      [first, { state: { privat: state } }, /Uint8Array/],
+      [first, { state: { private: Buffer.alloc(70_000) } }, /got 70000 bytes/],
       [first, { state: Buffer.alloc(70_000) }, /got 70000 bytes/],
       [first, { state, reply: '' }, /non-empty/],
       [first, { state, reply: Buffer.alloc(2_000_000) }, /got 2000000/],
@@ -300,7 +301,7 @@ describe('mistakes', () => {
       expect(commit).toThrow(text);
       expect(commit).toThrow(expect.objectContaining({ code: 'invalid-argument' }));
     }
-    expect(() => served.saveState(state)).toThrow(/use session.commit/);
+    expect(() => served.saveState(state)).toThrow(/pass the state to session.commit/);
     await expect(served.send('x', { streamId: 1 })).rejects.toThrow(/only stream 0/);
     await served.commit([], { state });
     await served.commit(batch);
@@ -310,7 +311,6 @@ describe('mistakes', () => {
 
   test('in the options are rejected', async () => {
     const { open } = await startPool();
-    await expect(open({ deriveState: () => undefined })).rejects.toThrow(/deriveState.*commits/);
     await expect(open({ resend: false })).rejects.toThrow(/resend.*commits/);
     await expect(open({ commits: false, commitTimeoutMs: 1 })).rejects.toThrow(/commits: false/);
   });

@@ -80,6 +80,10 @@ export class Inbox<Message extends { readonly data: Uint8Array }> {
     return this.#queue.size;
   }
 
+  get firstUnread(): Message | undefined {
+    return this.#queue.first;
+  }
+
   get readCount(): number {
     return this.#receivedCount - this.#queue.size;
   }

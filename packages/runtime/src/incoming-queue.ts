@@ -49,6 +49,11 @@ export class IncomingQueue<T> implements AsyncIterableIterator<T> {
     return this.#items.length - this.#first;
   }
 
+  /** The oldest unread item. @internal */
+  get first(): T | undefined {
+    return this.#items[this.#first];
+  }
+
   /** Whether a loop waits for an item. @internal */
   get hasPendingRead(): boolean {
     return this.#waiting.length > 0;

@@ -44,10 +44,16 @@ export function incomingMessages(
   });
 }
 
-/** As {@link incomingMessages}, for a client with commits. Its commits arrive behind the replies, which it may read only after its close. */
-export function incomingReplies(source: Pick<Association, 'pause' | 'resume'>): Inbox<ApplicationMessage> {
+/**
+ * As {@link incomingMessages}, for a client with commits. Its commits arrive behind the replies, which it may read only after its close.
+ * @param extraBytesOf the memory that is kept beside a message until it is read
+ */
+export function incomingReplies(
+  source: Pick<Association, 'pause' | 'resume'>,
+  extraBytesOf: (data: Uint8Array) => number,
+): Inbox<ApplicationMessage> {
   return new Inbox({
-    costOf: ({ data }) => data.length + messageOverheadBytes,
+    costOf: ({ data }) => data.length + messageOverheadBytes + extraBytesOf(data),
     highWater: 16 * 1024 * 1024,
     source,
     processingTimeoutMs: undefined,

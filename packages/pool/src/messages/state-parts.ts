@@ -1,5 +1,12 @@
-// A state in parts, on both sides of a session (docs/rpc/sessions.md).
-import type { Message, ReadableParts, SessionEngine, StateParts } from '@rserpool/pool-engine';
+// A state in parts, on both sides of a session (docs/reference/states.md).
+import { maxCookieBytes } from '@rserpool/pool-engine';
+import type {
+  Message,
+  ReadableParts,
+  SendCookieResult,
+  SessionEngine,
+  StateParts,
+} from '@rserpool/pool-engine';
 import { applicationMessage } from './application-message.ts';
 import type { ApplicationMessage } from './application-message.ts';
 import { check, wrongArgument } from '../options/check-options.ts';
@@ -16,8 +23,6 @@ import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 export type DeriveState = (message: ApplicationMessage, parts: ReadableParts) => Uint8Array | undefined;
 
 const partNames = ['private', 'immutable', 'public'];
-/** No cookie holds this much. */
-const tooLargeBytes = 65_536;
 const noBytes = new Uint8Array(0);
 const bytes = check('a Uint8Array', isBytes);
 
@@ -27,7 +32,8 @@ export function isBytes(value: unknown): value is Uint8Array {
 }
 
 /** A misspelt part would be lost at the next failover. @throws RSerPoolError invalid-argument */
-export function checkedParts(given: OrUndefined<Partial<StateParts>>): StateParts {
+export function checkedState(given: Uint8Array | OrUndefined<Partial<StateParts>>): Uint8Array | StateParts {
+  if (isBytes(given)) return given;
   const entries = Object.entries(Object(given) as object);
   if (entries.length === 0 || entries.some(([name]) => !partNames.includes(name)))
     throw wrongArgument('session state', 'a Uint8Array, or the parts private, immutable and public', given);
@@ -39,20 +45,32 @@ export function checkedParts(given: OrUndefined<Partial<StateParts>>): StatePart
   };
 }
 
-/** Shortens a state that is far too large to one that is just too large, so that rejecting it does not copy and seal all of it. */
-export function cappedState(state: Uint8Array): Uint8Array {
-  return state.length > tooLargeBytes ? state.subarray(0, tooLargeBytes) : state;
+/**
+ * Calls `send`, which passes the state to an engine.
+ * @throws RSerPoolError invalid-argument if the engine does not accept it
+ */
+export function sendState(
+  state: Uint8Array | StateParts | undefined,
+  send: () => SendCookieResult,
+): 'sent' | 'ended' {
+  const parts = state === undefined ? [] : listOfParts(state);
+  const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0);
+  let result;
+  try {
+    // A state that is far too large is neither copied nor sealed.
+    result = sizeBytes > maxCookieBytes ? 'too-large' : send();
+  } catch (thrown) {
+    throw RSerPoolError.from(thrown);
+  }
+  if (result === 'too-large') throw stateTooLarge(sizeBytes);
+  return result;
 }
 
-export function cappedParts(parts: StateParts): StateParts {
-  return {
-    private: cappedState(parts.private),
-    immutable: cappedState(parts.immutable),
-    public: cappedState(parts.public),
-  };
+function listOfParts(state: Uint8Array | StateParts): Uint8Array[] {
+  return isBytes(state) ? [state] : [state.private, state.immutable, state.public];
 }
 
-export function stateTooLarge(sizeBytes: number): RSerPoolError {
+function stateTooLarge(sizeBytes: number): RSerPoolError {
   const text = `session state: expected what fits into a cookie of 64 KiB, got ${sizeBytes} bytes; the maximum is 65,464 bytes, less in parts, and 65,524 with cookies: 'plain'; store large data elsewhere, and keep only its id in the state`;
   return new RSerPoolError(ErrorCode.invalidArgument, text);
 }

@@ -8,6 +8,11 @@ export class CommitOrder {
   #receivedCount = 0;
   #committedCount = 0;
 
+  /** The messages that the application has committed, even if the session had ended by then. */
+  get committedCount(): number {
+    return this.#committedCount;
+  }
+
   onReceived(message: ApplicationMessage): void {
     this.#positions.set(message, ++this.#receivedCount);
   }

@@ -1,14 +1,13 @@
 import { servedSessionDefaults } from '@rserpool/pool-engine';
-import type { Association, CookieSeal, DownReason, Message, Timer } from '@rserpool/pool-engine';
+import type { Association, CookieSeal, DownReason, Message, StateParts, Timer } from '@rserpool/pool-engine';
 import { ServedCommitSession } from '@rserpool/pool-engine/internal';
-import type { CommitParts } from '@rserpool/pool-engine/internal';
 import { AsyncContext, type Inbox } from '@rserpool/runtime';
 import { formatThrown } from '../format-thrown.ts';
 import { applicationMessage, incomingMessages, outgoingMessage } from '../messages/application-message.ts';
 import type { ApplicationMessage } from '../messages/application-message.ts';
-import { cappedState, isBytes, stateTooLarge } from '../messages/state-parts.ts';
-import { check, checkOptions } from '../options/check-options.ts';
-import type { Checks } from '../options/check-options.ts';
+import { checkedState, isBytes, sendState } from '../messages/state-parts.ts';
+import { checkOptions } from '../options/check-options.ts';
+import type { Checks, OrUndefined } from '../options/check-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { deferred } from '../waiting.ts';
 import type { Deferred } from '../waiting.ts';
@@ -30,7 +29,7 @@ import { yieldingReader } from './yielding-reader.ts';
 const abandonedAfterMs = 5_000;
 
 const commitChecks: Checks<CommitOptions> = {
-  state: check('a Uint8Array, such as Buffer.from(JSON.stringify(state))', isBytes),
+  state: (value) => value, // checked with its parts
   reply: (value) => value, // checked when it is copied
 };
 
@@ -73,10 +72,10 @@ export class CommitServing implements ServingMode {
     this.#session = session;
     this.engine = new ServedCommitSession(association, session.settings, {
       onNewSession: () => this.#begin(),
-      onState: (state, origin) => {
-        session.restored.preset(state);
+      onState: (state, origin, _change, parts) => {
+        session.restored.preset(state, parts);
         this.#begin();
-        session.restored.onRestored(state, origin, undefined);
+        session.restored.onRestored(state, origin, parts);
       },
       onStateRefused: (reason) => {
         this.#endLoop('closed-by-server');
@@ -170,10 +169,16 @@ export class CommitServing implements ServingMode {
     if (this.engine.hasEnded || this.engine.isCongested) await this.#waitForRoom();
   }
 
-  saveState(): never {
-    throw invalidArgument(
-      "saveState: with the option 'commits', a state belongs to the messages that it includes; use session.commit(message, { state })",
-    );
+  /** A checkpoint. It must not include a message that the next server would get again. */
+  saveState(given: Uint8Array | OrUndefined<Partial<StateParts>>): void {
+    const state = checkedState(given);
+    const takenCount = this.#readCount - (this.#batches?.withheldCount ?? 0);
+    if (takenCount > this.#order.committedCount)
+      throw invalidArgument(
+        'saveState: a message that was read is not committed yet, so a failover would apply it to this state again; pass the state to session.commit(message, { state }), and use saveState only for checkpoints after that',
+      );
+    sendState(state, () => this.engine.checkpoint(state));
+    this.#session.restored.onSaved();
   }
 
   commit(given: ApplicationMessage | readonly ApplicationMessage[], options: CommitOptions): Promise<void> {
@@ -181,6 +186,7 @@ export class CommitServing implements ServingMode {
     if (isBytes(options))
       throw invalidArgument('commit: expected { state, reply } as the second argument, got bytes');
     const { state, reply } = checkOptions('commit', options, commitChecks);
+    const checked = state === undefined ? undefined : checkedState(state);
     this.#order.check(messages);
     if (messages.length === 0) {
       if (reply === undefined) return Promise.resolve();
@@ -189,7 +195,7 @@ export class CommitServing implements ServingMode {
       );
     }
     const replyMessage = reply === undefined ? undefined : outgoingMessage(reply, {}, 'reply');
-    this.#sendCommit(messages.length, { state, reply: replyMessage });
+    this.#sendCommit(messages.length, checked, replyMessage);
     this.#order.onCommitted(messages.length);
     if (state !== undefined) this.#session.restored.onSaved();
     return this.engine.isCongested && !this.engine.hasEnded ? this.#waitForRoom() : Promise.resolve();
@@ -282,14 +288,8 @@ export class CommitServing implements ServingMode {
     });
   }
 
-  #sendCommit(count: number, { state, reply }: CommitParts): void {
-    let result;
-    try {
-      result = this.engine.commit(count, { state: state && cappedState(state), reply });
-    } catch (thrown) {
-      throw RSerPoolError.from(thrown);
-    }
-    if (result === 'too-large') throw stateTooLarge(state?.length ?? 0);
+  #sendCommit(count: number, state: Uint8Array | StateParts | undefined, reply: Message | undefined): void {
+    const result = sendState(state, () => this.engine.commit(count, { state, reply }));
     if (result !== 'sent') return;
     const { host, metrics } = this.#session.settings;
     this.#committedCount += count;

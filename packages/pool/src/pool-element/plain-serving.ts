@@ -11,7 +11,7 @@ import { formatThrown } from '../format-thrown.ts';
 import { applicationMessage, incomingMessages } from '../messages/application-message.ts';
 import type { ApplicationMessage } from '../messages/application-message.ts';
 import { SendQueue } from '../messages/send-queue.ts';
-import { cappedParts, cappedState, checkedParts, isBytes, stateTooLarge } from '../messages/state-parts.ts';
+import { checkedState, isBytes, sendState } from '../messages/state-parts.ts';
 import type { OrUndefined } from '../options/check-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { deferred, waitAtMost } from '../waiting.ts';
@@ -98,30 +98,21 @@ export class PlainServing implements ServingMode {
     return Promise.resolve();
   }
 
-  saveState(state: Uint8Array | OrUndefined<Partial<StateParts>>): void {
+  saveState(given: Uint8Array | OrUndefined<Partial<StateParts>>): void {
     this.#session.restored.onSaved();
-    if (isBytes(state)) {
-      if (this.engine.sendCookie(cappedState(state)) === 'too-large') throw stateTooLarge(state.length);
-      return;
-    }
-    const parts = checkedParts(state);
-    try {
-      if (this.engine.sendParts(cappedParts(parts)) !== 'too-large') return;
-    } catch (thrown) {
-      throw RSerPoolError.from(thrown);
-    }
-    throw stateTooLarge(parts.private.length + parts.immutable.length + parts.public.length);
+    const state = checkedState(given);
+    sendState(state, () => (isBytes(state) ? this.engine.sendCookie(state) : this.engine.sendParts(state)));
   }
 
   commit(): never {
     const text =
-      "commit: this server has no commits; set 'commits: true' in PoolElement.register and in the client's openSession";
+      "commit: this server has 'commits: false'; set 'commits: true' in PoolElement.register, and remove 'commits: false' from the client's openSession";
     throw new RSerPoolError(ErrorCode.invalidArgument, text);
   }
 
   batches(): never {
     const text =
-      "batches: this server has no commits; set 'commits: true' in PoolElement.register and in the client's openSession";
+      "batches: this server has 'commits: false'; set 'commits: true' in PoolElement.register, and remove 'commits: false' from the client's openSession";
     throw new RSerPoolError(ErrorCode.invalidArgument, text);
   }
 

@@ -35,9 +35,10 @@ export class RestoredState {
     return this.#parts;
   }
 
-  /** Lets the getter return the state before its event is emitted. */
-  preset(bytes: Uint8Array): void {
+  /** Lets the getters return the state before its event is emitted. */
+  preset(bytes: Uint8Array, parts: StateParts | undefined): void {
     this.#bytes = bytes;
+    this.#parts = parts;
   }
 
   onRestored(bytes: Uint8Array, origin: CookieOrigin | undefined, parts: StateParts | undefined): void {

@@ -1,4 +1,5 @@
-import type { CookieOrigin, DownReason, Message, StateRefusal } from '@rserpool/pool-engine';
+import type { CookieOrigin, DownReason, Message, StateParts, StateRefusal } from '@rserpool/pool-engine';
+import type { OrUndefined } from '../options/check-options.ts';
 
 /** How a session has ended at its server. */
 export type ServedSessionEndReason =
@@ -28,7 +29,7 @@ export interface ServedSessionEvents {
   state: [state: Uint8Array, origin: CookieOrigin | undefined];
   /** The user presented a state cookie that cannot be trusted. */
   'state-refused': [reason: StateRefusal];
-  /** The element is shutting down: save the state and close, or finish soon. */
+  /** The element is shutting down: close the session, or finish soon. A long job should save a last checkpoint. */
   drain: [];
   /** The session is over at this element, and the loop has read its messages. The argument lists those that the user did not receive. */
   end: [reason: DownReason, undelivered: readonly Message[]];
@@ -38,9 +39,9 @@ export interface ServedSessionEvents {
 export interface CommitOptions {
   /**
    * The session's state, up to 65,452 bytes. It must include the messages that are committed so far, with this call, and no later ones.
-   * Default: the client keeps the previous state.
+   * It can have three parts, as in {@link ServedSession.saveState}. Default: the client keeps the previous state.
    */
-  readonly state?: Uint8Array | undefined;
+  readonly state?: Uint8Array | OrUndefined<Partial<StateParts>> | undefined;
   /** Answers the last of the messages. It resolves the client's `request`, or else reaches its `for await` loop. Default: no reply. */
   readonly reply?: Uint8Array | string | undefined;
 }

@@ -69,7 +69,8 @@ export interface SessionOptions extends OrUndefined<
   readonly waitForPool?: boolean | undefined;
   /**
    * For a state that the server saves in parts: gets each received message, and returns the new public part, or `undefined` to keep it. If
-   * the function throws, the session ends with that error. Default: none.
+   * the function throws, the session ends with that error. A token of `save` continues after the last message that your loop has taken.
+   * Default: none.
    */
   readonly deriveState?: DeriveState | undefined;
   /**
@@ -108,14 +109,7 @@ export const sessionChecks: Checks<SessionOptions> = {
 const noTokensText = "nothing, since only a session with commits has tokens (remove 'commits: false')";
 
 /** @throws RSerPoolError invalid-argument for options that contradict the session's mode */
-export function checkCommitOptions({
-  commits,
-  commitTimeoutMs,
-  deriveState,
-  from,
-  resend,
-  source,
-}: SessionOptions): void {
+export function checkCommitOptions({ commits, commitTimeoutMs, from, resend, source }: SessionOptions): void {
   if (commits === false) {
     if (from !== undefined) throw wrongArgument('from', noTokensText, from);
     if (source !== undefined) throw wrongArgument('source', noTokensText, source);
@@ -126,12 +120,6 @@ export function checkCommitOptions({
       commitTimeoutMs,
     );
   }
-  if (deriveState !== undefined)
-    throw wrongArgument(
-      'deriveState',
-      "nothing, since with 'commits' only the server changes the state (remove one of the two options)",
-      deriveState,
-    );
   if (resend === false)
     throw wrongArgument(
       'resend',

@@ -8,6 +8,8 @@ export interface SessionCommit {
   readonly count: number;
   readonly hasCookie: boolean;
   readonly hasReply: boolean;
+  /** It covers no message, and its cookie has a newer state. */
+  readonly isCheckpoint?: true;
 }
 
 /** The pool user has sent its last message, and waits for the remaining commits. */
@@ -21,12 +23,14 @@ export type CommitNotice = SessionCommit | EndOfMessages;
 const causeCodes = { commit: 0x8054, 'end-of-messages': 0x8055 } as const;
 const hasCookieFlag = 1;
 const hasReplyFlag = 2;
+const checkpointFlag = 4;
 const commitBytes = 8;
 
 export function causeOfCommitNotice(notice: CommitNotice): ErrorCause {
   const writer = new ByteWriter(commitBytes);
   if (notice.type === 'commit') {
-    writer.u32((notice.hasCookie ? hasCookieFlag : 0) | (notice.hasReply ? hasReplyFlag : 0));
+    const parts = (notice.hasCookie ? hasCookieFlag : 0) | (notice.hasReply ? hasReplyFlag : 0);
+    writer.u32(parts | (notice.isCheckpoint === true ? checkpointFlag : 0));
     writer.u32(notice.count);
   }
   return { code: causeCodes[notice.type], data: writer.finish() };
@@ -43,5 +47,6 @@ export function commitNoticeOfCause({ code, data }: ErrorCause): CommitNotice | 
     count: reader.u32(),
     hasCookie: (flags & hasCookieFlag) !== 0,
     hasReply: (flags & hasReplyFlag) !== 0,
+    ...((flags & checkpointFlag) !== 0 && { isCheckpoint: true }),
   };
 }

@@ -22,6 +22,8 @@ export interface SessionHello {
   readonly hasCookie?: true;
   /** With `commits`: the user accepts a Commit of no messages, which confirms its cookie or replaces it by one with another key. A server of 0.8.0 sends none without it. */
   readonly acceptsEmptyCommits?: true;
+  /** With `commits`: the user knows checkpoints, and gives a state in parts only to an element that knows them too. One of 0.8.0 does not. */
+  readonly extendedStates?: true;
 }
 
 /** The pool element names its pool and itself. */
@@ -33,6 +35,8 @@ export interface SessionWelcome {
   readonly commits?: true;
   /** With `commits`: the element also accepts earlier cookies of a session, and confirms each restored one with an empty Commit. */
   readonly resumable?: true;
+  /** With `commits`: the element restores states in parts. One of 0.8.0 would restore only the private part. */
+  readonly extendedStates?: true;
 }
 
 const receiptStatuses = ['open', 'closing', 'closed', 'failed'] as const;
@@ -61,6 +65,7 @@ const commitsFlag = 2;
 const hasCookieFlag = 4;
 const acceptsEmptyCommitsFlag = 8;
 const resumableFlag = 16;
+const extendedStatesFlag = 32;
 const discardsUnreadFlag = 1;
 const readCountBytes = 12;
 
@@ -83,7 +88,8 @@ export function causeOfNotice(notice: SessionNotice): ErrorCause {
 }
 
 function greetingFlags(notice: SessionHello | SessionWelcome): number {
-  const shared = notice.commits === true ? commitsFlag : 0;
+  const shared =
+    (notice.commits === true ? commitsFlag : 0) | (notice.extendedStates === true ? extendedStatesFlag : 0);
   if (notice.type === 'welcome') return shared | (notice.resumable === true ? resumableFlag : 0);
   return (
     shared |
@@ -134,7 +140,12 @@ function readNotice(code: number, reader: ByteReader): SessionNotice | undefined
 function readGreeting(flags: number, reader: ByteReader): Omit<SessionWelcome, 'type'> {
   const elementId = reader.u32();
   const poolHandle = poolHandleFromBytes(reader.bytes(reader.u32()));
-  return { elementId, poolHandle, ...((flags & commitsFlag) !== 0 && { commits: true }) };
+  return {
+    elementId,
+    poolHandle,
+    ...((flags & commitsFlag) !== 0 && { commits: true }),
+    ...((flags & extendedStatesFlag) !== 0 && { extendedStates: true }),
+  };
 }
 
 function readReceipt(reader: ByteReader): SessionReceipt | undefined {

@@ -27,6 +27,7 @@ export const consequencesOf: Readonly<Record<LinkEnd, Consequences>> = {
   rejected: { reason: 'rejected', isFailure: false, isReported: false },
   'state-refused': { reason: 'rejected', isFailure: false, isReported: false },
   'not-resumable': { reason: 'rejected', isFailure: false, isReported: false },
+  'no-parts': { reason: 'rejected', isFailure: false, isReported: false },
   'no-commits': { reason: 'rejected', isFailure: false, isReported: false },
   'no-welcome': { reason: 'silent', isFailure: false, isReported: false },
   'wrong-pool': { reason: 'rejected', isFailure: false, isReported: true },
@@ -49,7 +50,7 @@ export const commitProblems = {
   closedEarly:
     "the last server closed the session without committing a message; unless it was draining, check that 'serve' calls session.commit before it closes",
   timeout: (timeoutMs: number): string =>
-    `the server has committed no message for ${timeoutMs} ms; 'serve' must pass every message to session.commit, including the last batch after its loop. If a batch is slow or large, or 'serve' waits for a database, raise 'commitTimeoutMs' or 'maxQueuedBytes'`,
+    `the server has committed no message for ${timeoutMs} ms; 'serve' must pass every message to session.commit, including the last batch after its loop and those that arrive during a job with checkpoints. If a batch is slow or large, or 'serve' waits for a database, raise 'commitTimeoutMs' or 'maxQueuedBytes'`,
   unreadReplies: (timeoutMs: number): string =>
     `commits have waited behind unread replies for ${timeoutMs} ms; read the session with 'for await' while you send, or commit without a reply`,
 } as const;
@@ -59,6 +60,8 @@ export const greetingProblems: Readonly<Partial<Record<LinkEnd, string>>> = {
   'no-commits': commitProblems.notAgreed,
   'no-welcome': commitProblems.noWelcome,
   'not-resumable': commitProblems.notResumable,
+  'no-parts':
+    "the session's state is in parts, which the last server cannot restore with 'commits', since it runs 0.8.0; upgrade that server",
   'state-refused': commitProblems.stateRefused,
   rejected: "the last server was full or draining; add servers, or raise their 'maxSessions'",
 };

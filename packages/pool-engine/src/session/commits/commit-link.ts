@@ -13,6 +13,7 @@ import type { Association, AssociationHandler, Message, ProgressDirection } from
 import type { DownReason } from '../../port/channel.ts';
 import type { Timer } from '../../port/host.ts';
 import { ControlChannel } from '../control-channel.ts';
+import { decodeParted } from '../cookies/parted-cookie-format.ts';
 import type { ElementConnection, SessionElement } from '../search/element-connection.ts';
 import type { FailoverReason } from '../session-handler.ts';
 import { isRejection, isWantedElement, logWrongPool, noticeMessage } from '../session-notices.ts';
@@ -24,6 +25,7 @@ export interface Commit {
   readonly count: number;
   readonly cookie: Uint8Array | undefined;
   readonly reply: Message | undefined;
+  readonly isCheckpoint: boolean;
 }
 
 /** Why a link has ended. */
@@ -40,6 +42,8 @@ export type LinkEnd =
   | 'state-refused'
   /** The session comes from a token, and the server does not resume such sessions. */
   | 'not-resumable'
+  /** The session's state is in parts, and the server would restore only one of them. */
+  | 'no-parts'
   | 'commit-timeout';
 
 /** What a link tells its server before any message. */
@@ -130,8 +134,9 @@ export class CommitLink implements AssociationHandler {
     return this.#state.name === 'left' ? this.#state.end : 'no-welcome';
   }
 
+  /** Whether a commit of messages has arrived in part. */
   get isReceivingCommit(): boolean {
-    return this.#partial !== undefined;
+    return this.#partial !== undefined && this.#partial.notice.count > 0;
   }
 
   get #isGreeting(): boolean {
@@ -234,13 +239,15 @@ export class CommitLink implements AssociationHandler {
 
   #onWelcome(welcome: SessionWelcome): void {
     const { host, poolHandle } = this.#options;
-    const { hello, isResuming } = this.#start;
+    const { hello, cookie, isResuming } = this.#start;
+    const hasParts = cookie !== undefined && decodeParted(cookie) !== undefined;
     this.#timer.cancel();
     if (!isWantedElement(hello, welcome)) {
       logWrongPool(host, poolHandle, this.element.elementId, welcome);
       this.leave('wrong-pool');
     } else if (welcome.commits !== true) this.leave('no-commits');
     else if (isResuming && welcome.resumable !== true) this.leave('not-resumable');
+    else if (hasParts && welcome.extendedStates !== true) this.leave('no-parts');
     else this.#echoCookie();
   }
 
@@ -265,7 +272,7 @@ export class CommitLink implements AssociationHandler {
     const lacksPart = (notice.hasCookie && cookie === undefined) || (notice.hasReply && reply === undefined);
     this.#partial = lacksPart ? { notice, cookie } : undefined;
     if (lacksPart) return;
-    this.#owner.onCommit({ count: notice.count, cookie, reply });
+    this.#owner.onCommit({ count: notice.count, cookie, reply, isCheckpoint: notice.isCheckpoint === true });
     // The owner has left unless the commit was empty, since no message was sent yet.
     if (this.#state.name === 'resuming') this.#agree();
   }

@@ -69,7 +69,8 @@ type Phase =
  * The client's side of a session with commits.
  *
  * Invariant: the cookie includes exactly the messages that have left the log by a commit. Both change in one step, together with the
- * position, and only for a commit of the current server. Each new server gets the cookie and then the whole log. So no timeout affects the
+ * position, and only for a commit of the current server. A checkpoint or a derived public part changes the cookie, but not the messages that it includes.
+ * Each new server gets the cookie and then the whole log. So no timeout affects the
  * state; timeouts only decide when to try another server, and when to give up.
  */
 export class CommitSessionEngine {
@@ -272,6 +273,7 @@ export class CommitSessionEngine {
       ...helloFor(poolHandle, elementId, this.#search.preferred),
       commits: true,
       acceptsEmptyCommits: true,
+      extendedStates: true,
       ...(cookie !== undefined && { hasCookie: true as const }),
     } as const;
     const start = { hello, cookie, isResuming: this.#isResuming };
@@ -311,10 +313,11 @@ export class CommitSessionEngine {
     }
   }
 
-  #onCommit(link: CommitLink, { count, cookie, reply }: Commit): void {
+  #onCommit(link: CommitLink, { count, cookie, reply, isCheckpoint }: Commit): void {
     this.cookie.onAccepted();
     if (count === 0 && reply === undefined) {
-      this.#onEmptyCommit(link, cookie);
+      if (isCheckpoint) this.#onCheckpoint(link, cookie);
+      else this.#onEmptyCommit(link, cookie);
       return;
     }
     if (count > this.#log.countBeforeWithdrawn) {
@@ -345,6 +348,16 @@ export class CommitSessionEngine {
     this.#advance();
   }
 
+  /** A newer state with the same messages. It shows that the server works, but does not excuse it from committing the others. */
+  #onCheckpoint(link: CommitLink, cookie: Uint8Array | undefined): void {
+    if (cookie === undefined || !this.cookie.store(cookie)) {
+      link.leave('misbehaved');
+      return;
+    }
+    this.#noteSignOfLife();
+    this.#handler.onCookie(cookie.length);
+  }
+
   /** It confirms the cookie, or brings the same state under another key. That is no progress, so it affects no timer, count or event. */
   #onEmptyCommit(link: CommitLink, cookie: Uint8Array | undefined): void {
     const isValid = cookie === undefined ? this.cookie.state !== undefined : this.cookie.replace(cookie);
@@ -352,10 +365,14 @@ export class CommitSessionEngine {
   }
 
   #onMessage(message: Message): void {
-    this.#silenceWatchdog.heard();
-    if (this.#log.length === 0) this.#renewSearch();
+    this.#noteSignOfLife();
     this.#countReceived(message);
     this.#handler.onMessage(message);
+  }
+
+  #noteSignOfLife(): void {
+    this.#silenceWatchdog.heard();
+    if (this.#log.length === 0) this.#renewSearch();
   }
 
   #countReceived({ data }: Message): void {

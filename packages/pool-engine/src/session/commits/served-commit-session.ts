@@ -3,10 +3,11 @@ import type { AsapMessage, PoolElementParameter, SessionHello, SessionWelcome } 
 import { PayloadProtocol } from '../../port/association.ts';
 import type { Association, AssociationHandler, Message, ProgressDirection } from '../../port/association.ts';
 import type { DownReason } from '../../port/channel.ts';
+import { TransportError } from '../../port/transport-error.ts';
 import { businessCardFor } from '../search/business-card.ts';
 import { CloseWatchdog } from '../close-watchdog.ts';
 import { ControlChannel } from '../control-channel.ts';
-import type { CookieSeal } from '../cookies/cookie-seal.ts';
+import type { CookieSeal, StateParts } from '../cookies/cookie-seal.ts';
 import { logRefusedCookie, openEchoedCookie } from '../cookies/echoed-cookie.ts';
 import { IssuedCookies, randomSessionId } from '../cookies/issued-cookies.ts';
 import { resealedCookie } from '../cookies/resealed-cookie.ts';
@@ -37,7 +38,7 @@ export interface ServedCommitHandler extends Pick<
 
 /** What a commit gives the client beside its count. */
 export interface CommitParts {
-  readonly state?: Uint8Array | undefined;
+  readonly state?: Uint8Array | StateParts | undefined;
   readonly reply?: Message | undefined;
 }
 
@@ -72,6 +73,10 @@ export class ServedCommitSession implements AssociationHandler {
   #localEnd: LocalEnd | undefined;
   /** The cookie that the client has after all commits so far. It is kept only if `reseal` may need it. */
   #clientCookie: Uint8Array | undefined;
+  /** The latest checkpoint, while the connection is congested. It is sent before whatever follows it. */
+  #heldCheckpoint: Uint8Array | undefined;
+  #clientHello: SessionHello | undefined;
+  #clientHasCookie = false;
   #hasGreeted = false;
   #isCongested = false;
 
@@ -100,6 +105,7 @@ export class ServedCommitSession implements AssociationHandler {
       poolHandle,
       elementId,
       commits: true,
+      extendedStates: true,
       ...(resumable === true && { resumable }),
     };
   }
@@ -124,19 +130,42 @@ export class ServedCommitSession implements AssociationHandler {
     checkCommitMessage(message, sessionDefaults.maxMessageBytes);
     if (this.hasEnded) return;
     this.#greet(); // a broadcast to all sessions can precede the Hello
+    this.#releaseCheckpoint();
     this.#transmit(message);
   }
 
   /**
    * Commits the oldest `count` uncommitted messages, at least one. It sends all parts or none.
-   * @throws TransportError for an invalid reply
+   * @throws TransportError for an invalid reply, or for parts that the seal or the client does not support
    */
   commit(count: number, { state, reply }: CommitParts): SendCookieResult {
     if (reply !== undefined) checkCommitMessage(reply, sessionDefaults.maxMessageBytes);
-    const cookie = state && this.#cookies.whole(state);
+    const cookie = state && this.#sealed(state);
     if (state !== undefined && cookie === undefined) return 'too-large';
     if (this.hasEnded) return 'ended';
     this.#sendCommit(count, cookie, reply);
+    return 'sent';
+  }
+
+  /**
+   * Gives the client a newer state, without committing a message. The state must include only committed messages. While the connection is
+   * congested, a checkpoint replaces the previous one, so a caller that never waits cannot fill the memory.
+   * @throws TransportError before the session has begun, and if the seal or the client does not support the state
+   */
+  checkpoint(state: Uint8Array | StateParts): SendCookieResult {
+    if (this.#state === 'greeting' || this.#state === 'restoring')
+      throw new TransportError(
+        'invalid-argument',
+        "saveState: the client's state has not arrived yet; save a state only after 'serve' has been called for the session",
+      );
+    if (!this.#clientHasCookie)
+      this.#requireExtendedStates('a checkpoint before the first commit with a state');
+    const cookie = this.#sealed(state);
+    if (cookie === undefined) return 'too-large';
+    if (this.hasEnded) return 'ended';
+    this.#keepCookie(cookie);
+    this.#heldCheckpoint = cookie;
+    if (!this.#isCongested) this.#releaseCheckpoint();
     return 'sent';
   }
 
@@ -210,6 +239,7 @@ export class ServedCommitSession implements AssociationHandler {
 
   onWritable(): void {
     this.#isCongested = false;
+    if (!this.hasEnded) this.#releaseCheckpoint();
     this.#handler.onWritable();
   }
 
@@ -253,6 +283,7 @@ export class ServedCommitSession implements AssociationHandler {
   }
 
   #onHello(hello: SessionHello): void {
+    this.#clientHello = hello;
     this.#greet();
     if (!isWantedElement(hello, this.#welcome)) {
       logWrongClient(this.#options.host, hello, this.#association.remote);
@@ -267,7 +298,7 @@ export class ServedCommitSession implements AssociationHandler {
 
   #rejectPlainClient(): void {
     const text =
-      "a client was rejected, because this server has the option 'commits'; pass 'commits: true' to openSession, or serve that client from another pool";
+      "a client was rejected, because this server has 'commits: true'; remove 'commits: false' from its openSession (in 0.8.0, pass 'commits: true'), or serve that client from another pool";
     this.#options.host.log('warn', 'client without commits', { text, peer: this.#association.remote });
     this.reject();
   }
@@ -291,7 +322,7 @@ export class ServedCommitSession implements AssociationHandler {
     }
     this.#cookies.continueAfter(opened.origin);
     this.#answerCookie(cookie);
-    this.#handler.onState(opened.state, opened.origin);
+    this.#handler.onState(opened.state, opened.origin, undefined, opened.parts);
   }
 
   /** Replaces a restored cookie that has an earlier key. A resumable server also confirms any other. */
@@ -311,11 +342,42 @@ export class ServedCommitSession implements AssociationHandler {
     }
   }
 
+  /** @returns undefined if the state is too large */
+  #sealed(state: Uint8Array | StateParts): Uint8Array | undefined {
+    if (ArrayBuffer.isView(state)) return this.#cookies.whole(state);
+    this.#requireExtendedStates('a state in parts');
+    // Each cookie is whole, so that it can be sealed again with another key.
+    return this.#cookies.parts(state, false);
+  }
+
+  #requireExtendedStates(what: string): void {
+    if (this.hasEnded || this.#clientHello?.extendedStates === true) return;
+    const text = `session state: this session's client runs 0.8.0, which does not support ${what} with 'commits'; upgrade the clients first`;
+    throw new TransportError('invalid-argument', text);
+  }
+
+  #releaseCheckpoint(): void {
+    const cookie = this.#heldCheckpoint;
+    if (cookie === undefined) return;
+    this.#heldCheckpoint = undefined;
+    const notice = {
+      type: 'commit',
+      count: 0,
+      hasCookie: true,
+      hasReply: false,
+      isCheckpoint: true,
+    } as const;
+    this.#control.send(commitNoticeMessage(notice));
+    this.#control.send({ type: 'cookie', cookie });
+  }
+
   #keepCookie(cookie: Uint8Array): void {
+    this.#clientHasCookie = true;
     if (this.#options.seal.current !== undefined) this.#clientCookie = cookie;
   }
 
   #sendCommit(count: number, cookie: Uint8Array | undefined, reply: Message | undefined): void {
+    this.#releaseCheckpoint();
     const flags = { hasCookie: cookie !== undefined, hasReply: reply !== undefined };
     this.#control.send(commitNoticeMessage({ type: 'commit', count, ...flags }));
     if (cookie !== undefined) {
@@ -335,6 +397,7 @@ export class ServedCommitSession implements AssociationHandler {
     if (this.hasEnded) return;
     this.#localEnd = localEnd;
     this.#stopReceiving('ending');
+    this.#releaseCheckpoint();
     this.#control.send(lastMessage);
     this.#association.close();
     const { host, closeTimeoutMs } = this.#options;

@@ -28,14 +28,13 @@ export class CookieStore {
 
   get cookie(): Uint8Array | undefined {
     if (this.#whole === undefined) return undefined;
-    const last = this.#change ?? this.#whole;
-    const filled = this.#parts === undefined ? last : withPublicPart(last, this.#parts.public);
+    const filled = this.#filled(this.#change ?? this.#whole);
     return this.#change === undefined ? filled : join(this.#whole, filled);
   }
 
   /** What a token gets, which must not depend on a cookie that is only being tried. */
   get acceptedCookie(): Uint8Array | undefined {
-    return this.#lastAccepted ?? this.cookie;
+    return this.#lastAccepted === undefined ? this.cookie : this.#filled(this.#lastAccepted);
   }
 
   /** Undefined unless the cookie is in parts. Do not write into them. */
@@ -62,14 +61,15 @@ export class CookieStore {
     return true;
   }
 
-  /** As `store`, for the same state under another key, so its age stays. @returns false also if there is no cookie to replace */
+  /** As `store`, for the same state under another key, so its age and the user's own public part stay. @returns false also if there is no cookie to replace */
   replace(cookie: Uint8Array): boolean {
     const storedAtMs = this.#storedAtMs;
+    const publicPart = this.#parts?.public;
     const original = this.#versions?.original ?? this.cookie;
     if (original === undefined || !this.store(cookie)) return false;
     this.#storedAtMs = storedAtMs;
     this.#versions = { original, resealed: cookie };
-    return true;
+    return publicPart === undefined || this.fillIn(publicPart);
   }
 
   /**
@@ -102,5 +102,10 @@ export class CookieStore {
     this.#parts = { immutable: this.#parts.immutable, public: new Uint8Array(publicPart) };
     this.#sizeBytes = sizeBytes;
     return true;
+  }
+
+  /** A version of the stored cookie, with the current public part. */
+  #filled(cookie: Uint8Array): Uint8Array {
+    return this.#parts === undefined ? cookie : withPublicPart(cookie, this.#parts.public);
   }
 }
