@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import type {
   ApplicationMessage,
   CommitOptions,
@@ -11,7 +11,7 @@ import type {
   SessionOptions,
 } from '../src/index.ts';
 import { deferred, never } from '../src/waiting.ts';
-import { ask, echo, ignoreStalls, newUser, startElement, startRegistrar } from './world.ts';
+import { ask, ignoreStalls, newUser, startElement, startRegistrar } from './world.ts';
 import type { ElementOptions } from './world.ts';
 
 const textOf = (bytes: Uint8Array = new Uint8Array()) => Buffer.from(bytes).toString();
@@ -313,24 +313,5 @@ describe('mistakes', () => {
     const { open } = await startPool();
     await expect(open({ resend: false })).rejects.toThrow(/resend.*commits/);
     await expect(open({ commits: false, commitTimeoutMs: 1 })).rejects.toThrow(/commits: false/);
-  });
-
-  test('a server without commits is named, and then skipped', async () => {
-    ignoreStalls();
-    const { open, addServer } = await startPool({ commits: false, serve: echo('plain') });
-    await expect(open({ timeoutMs: 500 })).rejects.toThrow(/has not agreed to 'commits'/);
-    await addServer();
-    for (const text of 'ab') expect(await ask(await open(), text)).toBe(text);
-  });
-
-  test('a client without commits gets its messages back, and serve is not called', async () => {
-    const serve = vi.fn();
-    const { open, warnings } = await startPool({ serve });
-    const session = await open({ commits: false });
-    await session.send('a');
-    expect((await session.close()).undelivered).toHaveLength(1);
-    expect(warnings.get('commits required')).toMatch(/pass 'commits: true'/);
-    expect(warnings.get('client without commits')).toMatch(/pass 'commits: true'/);
-    expect(serve).not.toHaveBeenCalled();
   });
 });

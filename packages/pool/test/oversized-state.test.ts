@@ -1,16 +1,15 @@
 import { randomBytes } from 'node:crypto';
-import { expect, test } from 'vitest';
-import { cappedParts, cappedState } from '../src/messages/state-parts.ts';
+import { expect, test, vi } from 'vitest';
+import { sendState } from '../src/messages/state-parts.ts';
 import { newUser, startElement, startRegistrar } from './world.ts';
 
-test('only the beginning of an oversized state reaches the seal, without a copy', () => {
-  const [fitting, huge] = [new Uint8Array(65_524), new Uint8Array(5_000_000)];
-  expect(cappedState(fitting)).toBe(fitting);
-  expect(cappedState(huge).buffer).toBe(huge.buffer);
-  const parts = cappedParts({ private: huge, immutable: huge, public: huge });
-  expect([parts.private, parts.immutable, parts.public].map(({ length }) => length)).toEqual([
-    65_536, 65_536, 65_536,
-  ]);
+test('a state that is far too large is neither copied nor sealed', () => {
+  const send = vi.fn(() => 'sent' as const);
+  expect(sendState(new Uint8Array(65_524), send)).toBe('sent');
+  const part = new Uint8Array(30_000);
+  expect(() => sendState(new Uint8Array(65_525), send)).toThrow('got 65525 bytes');
+  expect(() => sendState({ private: part, immutable: part, public: part }, send)).toThrow('got 90000 bytes');
+  expect(send).toHaveBeenCalledOnce();
 });
 
 test('an oversized state is rejected with its real size, and never saved in part', async () => {

@@ -5,6 +5,11 @@ import type { CommitNotice } from '../src/index.ts';
 it.each<[CommitNotice, number, string]>([
   [{ type: 'commit', count: 1, hasCookie: true, hasReply: false }, 0x8054, '0000000100000001'],
   [{ type: 'commit', count: 70_000, hasCookie: false, hasReply: true }, 0x8054, '0000000200011170'],
+  [
+    { type: 'commit', count: 0, hasCookie: true, hasReply: false, isCheckpoint: true },
+    0x8054,
+    '0000000500000000',
+  ],
   [{ type: 'end-of-messages' }, 0x8055, ''],
 ])('encodes and decodes %o', (notice, code, hex) => {
   const cause = causeOfCommitNotice(notice);

@@ -193,10 +193,40 @@ it.each([
 it('names a silent server as the cause at every moment, also while it leaves it', () => {
   const world = new SessionWorld();
   world.startRawElement(1, () => ({ onUp: ignore, onMessage: ignore, onWritable: ignore, onDown: ignore }));
-  const { session } = open(world);
+  const { session } = open(world, { connectTimeoutMs: 1_000 });
   world.clock.runFor(100);
   world.clock.runUntil(() => session.problem === undefined, 20_000);
   expect(session.problem).toMatch(/is silent/);
+});
+
+describe("servers that ignore the Hello, as RSPLIB's do,", () => {
+  const startDeafServer = (world: SessionWorld, elementId: number): unknown =>
+    world.startRawElement(elementId, () => ({
+      onUp: ignore,
+      onMessage: ignore,
+      onWritable: ignore,
+      onDown: ignore,
+    }));
+
+  it('end a new session after 1.5 s for each, with the step in the cause', () => {
+    const world = new SessionWorld(1, 'sctp');
+    for (const elementId of [1, 2]) startDeafServer(world, elementId);
+    const { session, user } = open(world);
+    world.clock.runFor(2_900);
+    expect(user.events).toEqual([]);
+    world.clock.runFor(300);
+    expect(user.events).toEqual(['ended: no-element [a]']);
+    expect(session.problem).toMatch(/RSPLIB.*pass 'commits: false' to openSession/);
+  });
+
+  it('only delay a session in a pool that also has a server with commits', () => {
+    const world = new SessionWorld(1, 'sctp');
+    startDeafServer(world, 1);
+    startServer(world, 2, commitEach);
+    const { user } = open(world);
+    world.clock.runFor(1_700);
+    expect(user.events).toEqual(['open 2']);
+  });
 });
 
 it.each([

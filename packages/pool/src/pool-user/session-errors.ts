@@ -4,7 +4,7 @@ import { obstacleError } from '../waiting.ts';
 import type { Obstacle } from '../waiting.ts';
 
 export const commitsRequiredText =
-  "the server accepts only sessions with commits; pass 'commits: true' to openSession";
+  "the server has 'commits: true', so it rejects a session without commits; remove 'commits: false' from openSession, or use a pool whose servers have 'commits: false'";
 
 export const uncommittedRequestText =
   "has not committed the request. If it is slow, raise 'timeoutMs'. Otherwise check that 'serve' answers with session.commit(message, { reply }) without waiting for a full batch, and that this client reads the replies to 'send'";

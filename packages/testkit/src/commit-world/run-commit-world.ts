@@ -8,9 +8,10 @@ import { chainService } from './chain-service.ts';
 import { noCommitCounts } from './chain.ts';
 import type { CommitCounts } from './chain.ts';
 import type { SourceCounts } from './source-counts.ts';
+import type { StreamCounts } from './stream.ts';
 
 export interface CommitWorldResult {
-  readonly counts: CommitCounts & SourceCounts & { readonly events: number };
+  readonly counts: CommitCounts & SourceCounts & StreamCounts & { readonly events: number };
   /** The same for two runs that were alike. */
   readonly digest: string;
 }
@@ -22,7 +23,8 @@ const keyDeliveries = ['restart', 'reload', 'reload-same-id'] as const;
 
 /**
  * Sessions with commits, under the faults of the call worlds. Each final state must include every message once and in order, except those
- * that the client was told are not committed. A second world then has tokens, batches and key rotations. Every fourth seed uses our own SCTP,
+ * that the client was told are not committed. A second world then has tokens, batches and key rotations, and a
+ * third has checkpoints and derived states. Every fourth seed uses our own SCTP,
  * with packet loss.
  * @throws WorldViolation when a promise is broken
  */
@@ -40,8 +42,14 @@ export async function runCommitWorld(
   const sources = newWorld(seed, observer);
   const delivery = keyDeliveries[seed % keyDeliveries.length] ?? 'reload';
   const sourceCounts = await runSourceWorld(sources, delivery, seconds * 1_000);
-  const counts = { ...run.counts, ...sourceCounts, events: chains.clock.eventsRun + sources.clock.eventsRun };
-  return { counts, digest: JSON.stringify([counts, chains.clock.nowMs, sources.clock.nowMs]) };
+
+  const { runStreamWorld } = await import('./stream-world.ts');
+  const streams = newWorld(seed, observer);
+  const streamCounts = runStreamWorld(streams, seconds * 500);
+  const clocks = [chains, sources, streams].map(({ clock }) => clock);
+  const events = clocks.reduce((sum, { eventsRun }) => sum + eventsRun, 0);
+  const counts = { ...run.counts, ...sourceCounts, ...streamCounts, events };
+  return { counts, digest: JSON.stringify([counts, ...clocks.map(({ nowMs }) => nowMs)]) };
 }
 
 function newWorld(seed: number, observer: CallWorldOptions['observer']): PoolWorld {

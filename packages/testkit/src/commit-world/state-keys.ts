@@ -48,12 +48,21 @@ export class StateKeys {
   }
 
   /** @returns undefined if no key up to `newestKey` opens it */
-  read(cookie: Uint8Array, newestKey: number): CookieContent | undefined {
+  open(
+    cookie: Uint8Array,
+    newestKey: number,
+  ): (Omit<CookieContent, 'chain'> & { readonly state: Uint8Array }) | undefined {
     for (let key = newestKey; key >= 0; key--) {
       const opened = this.#sealOf(key).open(cookie, poolHandle(sourcePool));
-      if (opened.ok) return { key, chain: decode(opened.state) as Chain, origin: opened.origin };
+      if (opened.ok) return { key, state: opened.state, origin: opened.origin };
     }
     return undefined;
+  }
+
+  /** As `open`, for a state that is a chain. */
+  read(cookie: Uint8Array, newestKey: number): CookieContent | undefined {
+    const opened = this.open(cookie, newestKey);
+    return opened && { key: opened.key, chain: decode(opened.state) as Chain, origin: opened.origin };
   }
 
   #sealOf(key: number): CookieSeal {

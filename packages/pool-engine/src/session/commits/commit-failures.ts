@@ -29,16 +29,24 @@ export const consequencesOf: Readonly<Record<LinkEnd, Consequences>> = {
   'not-resumable': { reason: 'rejected', isFailure: false, isReported: false },
   'no-parts': { reason: 'rejected', isFailure: false, isReported: false },
   'no-commits': { reason: 'rejected', isFailure: false, isReported: false },
+  'hello-ignored': { reason: 'silent', isFailure: false, isReported: false },
   'no-welcome': { reason: 'silent', isFailure: false, isReported: false },
   'wrong-pool': { reason: 'rejected', isFailure: false, isReported: true },
 };
 
+/** Whether the server has shown that it has no commits. */
+export function lacksCommits(end: LinkEnd): boolean {
+  return end === 'no-commits' || end === 'hello-ignored';
+}
+
 /** What keeps a session from making progress, for errors and warnings. */
 export const commitProblems = {
   notAgreed:
-    "the last server has not agreed to 'commits'; set 'commits: true' in PoolElement.register at all servers of the pool, or open the session without it (RSPLIB has no commits); if the pool serves RPC, use 'connect' instead of 'openSession'",
+    "the last server has not agreed to 'commits'; if the pool's servers do not call session.commit, as RSPLIB's and the built-in services, pass 'commits: false' to openSession; otherwise set 'commits: true' in their PoolElement.register; if the pool serves RPC, use 'connect' instead of 'openSession'",
+  helloIgnored:
+    "the last server has not agreed to 'commits', and ignores the question, as RSPLIB's servers do; pass 'commits: false' to openSession. If the pool's servers have 'commits: true', this one was blocked, so try again",
   noWelcome:
-    "the last server is silent, and has not agreed to 'commits' so far; it may be busy or blocked. If this persists, it may run RSPLIB, which needs a session without that option",
+    "the last server is silent, and has not agreed to 'commits' so far; it may be busy or blocked. If this persists, it may run RSPLIB, which needs 'commits: false' in openSession",
   slowServer:
     'the last server has accepted the connection, but has not answered so far; it may be busy, blocked or cut off',
   notResumable:
@@ -59,6 +67,7 @@ export const commitProblems = {
 export const greetingProblems: Readonly<Partial<Record<LinkEnd, string>>> = {
   'no-commits': commitProblems.notAgreed,
   'no-welcome': commitProblems.noWelcome,
+  'hello-ignored': commitProblems.helloIgnored,
   'not-resumable': commitProblems.notResumable,
   'no-parts':
     "the session's state is in parts, which the last server cannot restore with 'commits', since it runs 0.8.0; upgrade that server",

@@ -36,6 +36,8 @@ export type LinkEnd =
   | 'no-commits'
   /** The server has not answered the Hello, or the cookie of a token, in time. */
   | 'no-welcome'
+  /** The server's SCTP has acknowledged the Hello, but the server has not answered it, as with RSPLIB. */
+  | 'hello-ignored'
   /** The server has reported an exception of its application. */
   | 'failed'
   /** The server has not accepted the cookie. */
@@ -52,6 +54,8 @@ export interface LinkStart {
   readonly cookie: Uint8Array | undefined;
   /** Whether the session comes from a token that no server has accepted yet. */
   readonly isResuming: boolean;
+  /** Whether a server of the pool has agreed to commits before, in this session or in that of its token. */
+  readonly isPoolKnown: boolean;
 }
 
 export interface CommitLinkOwner {
@@ -67,6 +71,12 @@ export interface CommitLinkOwner {
   /** The last callback. */
   onDown(end: LinkEnd): void;
 }
+
+/**
+ * Our servers answer a Hello as soon as they read it, whereas RSPLIB's ignore it. This leaves time for one retransmission of the Welcome.
+ * RSPLIB has sessions only over SCTP, so over TCP a silent server is only busy.
+ */
+const ignoredHelloAfterMs = 1_500;
 
 type State =
   /** The client waits for the server's Welcome. */
@@ -117,7 +127,7 @@ export class CommitLink implements AssociationHandler {
       onFlood: () => this.leave('misbehaved'),
     };
     this.#control = new ControlChannel(this.association, controlHandler, options);
-    this.#timer = options.host.setTimer(options.connectTimeoutMs, () => this.leave('no-welcome'));
+    this.#timer = this.#awaitWelcome();
     connection.moveTo(this);
     if (this.element.transport.use === 'data-control') this.#control.send(noticeMessage(start.hello));
     else this.leave('no-commits');
@@ -200,6 +210,17 @@ export class CommitLink implements AssociationHandler {
 
   get #awaitsCookie(): boolean {
     return this.#partial?.notice.hasCookie === true && this.#partial.cookie === undefined;
+  }
+
+  #awaitWelcome(): Timer {
+    const { host, connectTimeoutMs } = this.#options;
+    const giveUpIn = (delayMs: number): Timer => host.setTimer(delayMs, () => this.leave('no-welcome'));
+    const mayBeRsplib = !this.#start.isPoolKnown && this.element.transport.protocol === 'sctp';
+    if (!mayBeRsplib || connectTimeoutMs <= ignoredHelloAfterMs) return giveUpIn(connectTimeoutMs);
+    return host.setTimer(ignoredHelloAfterMs, () => {
+      if (this.association.unreadBytes === 0) this.leave('hello-ignored');
+      else this.#timer = giveUpIn(connectTimeoutMs - ignoredHelloAfterMs);
+    });
   }
 
   #ignoreRest(end: LinkEnd): void {

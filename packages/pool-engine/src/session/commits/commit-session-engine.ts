@@ -25,6 +25,7 @@ import {
   consequencesOf,
   departureProblems,
   greetingProblems,
+  lacksCommits,
 } from './commit-failures.ts';
 import { CommitLink } from './commit-link.ts';
 import type { Commit, LinkEnd } from './commit-link.ts';
@@ -260,6 +261,10 @@ export class CommitSessionEngine {
     return this.#phase.name === 'ending' || this.#phase.name === 'closed';
   }
 
+  get #isPoolKnown(): boolean {
+    return this.#isResuming || this.#failover !== undefined;
+  }
+
   get #activeLink(): CommitLink | undefined {
     return this.#link?.isActive === true && !this.#isOver ? this.#link : undefined;
   }
@@ -276,7 +281,7 @@ export class CommitSessionEngine {
       extendedStates: true,
       ...(cookie !== undefined && { hasCookie: true as const }),
     } as const;
-    const start = { hello, cookie, isResuming: this.#isResuming };
+    const start = { hello, cookie, isResuming: this.#isResuming, isPoolKnown: this.#isPoolKnown };
     const link: CommitLink = new CommitLink(connection, start, this.#options, {
       onAgreed: () => this.#onAgreed(link),
       onCommit: (commit) => this.#onCommit(link, commit),
@@ -415,6 +420,9 @@ export class CommitSessionEngine {
     const { isReported, reason } = consequencesOf[end];
     if (isReported) this.#search.reportFailure(link, reason);
     this.#search.avoid(link.element.elementId);
+    // A session that has had a server waits for that one's return.
+    if (lacksCommits(end) && this.#failover === undefined)
+      this.#search.markIncompatible(link.element.elementId);
     if (end === 'state-refused') this.#onStateRefused(link);
     if (link.agreedAtMs === undefined) this.#problem = this.#greetingProblem(end);
     else this.#failOver(link, end, link.agreedAtMs);
@@ -425,8 +433,7 @@ export class CommitSessionEngine {
 
   /** A pool in which a server has agreed before has commits, so a silent server there is only slow. */
   #greetingProblem(end: LinkEnd): string | undefined {
-    const isPoolKnown = this.#isResuming || this.#failover !== undefined;
-    return end === 'no-welcome' && isPoolKnown ? commitProblems.slowServer : greetingProblems[end];
+    return end === 'no-welcome' && this.#isPoolKnown ? commitProblems.slowServer : greetingProblems[end];
   }
 
   #onStateRefused({ element: { elementId } }: CommitLink): void {

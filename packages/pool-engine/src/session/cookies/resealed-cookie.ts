@@ -26,11 +26,13 @@ export function resealedCookie(
 
   let opened = seal.open(cookie, pool);
   if (!opened.ok && previous !== undefined) opened = previous.open(cookie, pool);
-  if (!opened.ok || opened.change !== undefined || opened.parts !== undefined) return undefined;
+  if (!opened.ok || opened.change !== undefined) return undefined;
   const label: CookieLabel = {
     sessionId: header.sessionId,
     sequence: header.sequence,
     datedMs: header.issuedAtMs,
   };
+  // Its size stays, so it still fits.
+  if (opened.parts !== undefined) return current.sealParts?.(opened.parts, pool, label);
   return wholeCookie(current, opened.state, pool, label);
 }

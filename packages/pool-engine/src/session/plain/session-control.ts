@@ -14,7 +14,7 @@ export interface SessionControlOwner extends Pick<SessionHandler, 'onCookie' | '
   discardsUndelivered(): boolean;
   /** The element has said "try another", or is of another pool. */
   onRejected(link: ElementLink, isWrongPool: boolean): void;
-  onCommitsRequired(): void;
+  onCommitsRequired(link: ElementLink): void;
   onFlood(): void;
 }
 
@@ -93,7 +93,7 @@ export class SessionControl {
       logWrongPool(host, poolHandle, link.connection.element.elementId, welcome);
       this.#owner.onRejected(link, true);
     } else if (welcome.commits === true) {
-      this.#owner.onCommitsRequired();
+      this.#owner.onCommitsRequired(link);
       this.#owner.onRejected(link, false);
     }
   }

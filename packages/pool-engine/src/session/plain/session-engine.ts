@@ -68,6 +68,8 @@ export class SessionEngine {
   #retriesRejectedClose = false;
   /** Set from the first rejection during a close. It limits the search for an element that accepts the messages. */
   #closeRetryTimer: Timer | undefined;
+  /** Whether an element has accepted the session. It then waits for such an element, even if all present ones need commits. */
+  #wasServed = false;
   #awaitingReply = false;
   #paused = false;
   #wantsWritable = false;
@@ -90,7 +92,10 @@ export class SessionEngine {
       onCookie: (sizeBytes) => handler.onCookie(sizeBytes),
       onCookieRejected: (reason, sizeBytes) => handler.onCookieRejected(reason, sizeBytes),
       onRejected: (link, isWrongPool) => this.#onRejected(link, isWrongPool),
-      onCommitsRequired: () => handler.onCommitsRequired?.(),
+      onCommitsRequired: ({ connection }) => {
+        if (!this.#wasServed) this.#search.markIncompatible(connection.element.elementId);
+        handler.onCommitsRequired?.();
+      },
       onFlood: () => this.#leave('misbehaved', false),
     });
     this.#attempts = new DeliveryAttempts(this.#options.maxDeliveryAttempts);
@@ -396,6 +401,7 @@ export class SessionEngine {
     if (noticedAtMs - link.openedAtMs >= retryDelayMs.max) this.#search.succeeded();
     this.#search.avoid(from.elementId);
     this.#counts.failovers++;
+    this.#wasServed ||= reason !== 'rejected';
     this.#phase = 'connecting';
     const toResend = resend || isWrongPool ? messages : [];
     const { again, givenUp } = this.#attempts.sort(toResend, link.hasReadMessages ? 'closed' : reason);

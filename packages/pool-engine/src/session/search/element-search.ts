@@ -39,7 +39,7 @@ export interface ElementSearchOptions {
 export interface ElementSearchOwner {
   /** An element is connected, and its connection now belongs to the owner. The search pauses. */
   onFound(connection: ElementConnection): void;
-  /** The deadline has passed. */
+  /** The deadline has passed, or all elements of the pool are incompatible. */
   onGivenUp(reason: SelectionFailure): void;
 }
 
@@ -60,6 +60,8 @@ export class ElementSearch {
   readonly #owner: ElementSearchOwner;
   /** Time of the last failure by element identifier. */
   readonly #avoided = new Map<number, number>();
+  /** The avoided elements whose setting of commits is not the session's. */
+  readonly #incompatible = new Set<number>();
   #preferred: readonly PoolElementParameter[] = [];
   #roundsWithoutSuccess = 0;
   #beganAtMs: number | undefined;
@@ -80,6 +82,7 @@ export class ElementSearch {
       onConnected: (connection) => {
         this.stop();
         this.#openTimeoutMs = Infinity;
+        this.#incompatible.delete(connection.element.elementId);
         owner.onFound(connection);
       },
       onFailed: (elementId, reason, failure) => {
@@ -141,6 +144,11 @@ export class ElementSearch {
     this.#avoided.set(elementId, this.#options.host.nowMs());
   }
 
+  /** The element cannot serve this kind of session. If a round finds only such elements, waiting would not help, so the search gives up. */
+  markIncompatible(elementId: number): void {
+    this.#incompatible.add(elementId);
+  }
+
   /** Tells the pool user that the session uses this connection. @returns to be called when it has ended */
   noteConnection({ element, association }: ElementConnection): (() => void) | undefined {
     const { selector, poolHandle } = this.#options;
@@ -175,6 +183,13 @@ export class ElementSearch {
 
   get #timeLimitMs(): number {
     return Math.min(this.#options.deadlineMs, this.#openTimeoutMs);
+  }
+
+  /** Only at the end of a round, when the registrar has no further element. */
+  get #isPoolIncompatible(): boolean {
+    const tried = [...this.#avoided.keys()];
+    const hasTriedAll = this.#lastFailure === 'no-element' && tried.length > 0;
+    return hasTriedAll && tried.every((elementId) => this.#incompatible.has(elementId));
   }
 
   #deadlinePassed(): void {
@@ -241,11 +256,17 @@ export class ElementSearch {
   }
 
   #endRound(): void {
+    if (this.#isPoolIncompatible) {
+      this.stop();
+      this.#owner.onGivenUp('no-element');
+      return;
+    }
     const { host, retryDelayMs } = this.#options;
     const delayMs = withJitterMs(backOffMs(retryDelayMs, this.#roundsWithoutSuccess++), host);
     host.log('info', 'no element to connect to, waiting', { reason: this.#lastFailure, delayMs });
     this.#retryTimer = host.setTimer(delayMs, () => {
       this.#avoided.clear();
+      this.#incompatible.clear();
       this.#next();
     });
   }
