@@ -13,11 +13,7 @@ export async function keepRegistered(
   onChange: (address: string, isInPool: boolean) => void,
 ): Promise<PoolElement | undefined> {
   try {
-    const element = await PoolElement.registerGuarded(
-      { ...options, timeoutMs: Infinity },
-      () => undefined,
-      check,
-    );
+    const element = await PoolElement.registerWith({ ...options, timeoutMs: Infinity }, check);
     element.on('health', (isHealthy) => onChange(element.address, isHealthy));
     onChange(element.address, true);
     return element;

@@ -1,4 +1,3 @@
-import { isLoopback } from '@rserpool/pool-engine';
 import type { Association, AssociationHandler, Endpoint, Place } from '@rserpool/pool-engine';
 import { poolHandle } from '@rserpool/wire';
 import { wrongAddress } from '../network/address.ts';
@@ -10,11 +9,7 @@ import { asapAddresses, listenTransportOf } from './element-addresses.ts';
 import type { PoolElementOptions } from './pool-element-options.ts';
 import type { Whereabouts } from './registration.ts';
 
-/** Learns whether only this machine will reach the server, and may throw to prevent it from listening. */
-export type ListenGuard = (isOnlyHere: boolean) => void;
-
 interface ListenerOwner {
-  readonly guard: ListenGuard;
   readonly accept: (association: Association) => AssociationHandler;
   /** The owner must close the endpoint, even if a later step fails. */
   readonly onListening: (endpoint: Endpoint) => void;
@@ -30,7 +25,6 @@ export async function listenForClients(
 ): Promise<Whereabouts> {
   const { advertise } = options;
   const asked = await listenTransportOf(options, registrars, network);
-  owner.guard(advertise?.users === undefined && asked.addresses.every(isLoopback));
   const endpoint = await network.listen(asked, owner.accept, { role: 'use', pool: poolHandle(options.pool) });
   owner.onListening(endpoint);
   const local = boundAt(endpoint, asked);

@@ -22,7 +22,6 @@ import { registrarPlaces } from '../options/client-options.ts';
 import { AcceptedSessions, roomForRejections } from './accepted-sessions.ts';
 import { userAddressText } from './element-addresses.ts';
 import { listenForClients } from './element-listener.ts';
-import type { ListenGuard } from './element-listener.ts';
 import { elementSeal } from './element-seal.ts';
 import { followCredentialKeys, pollCookieKeys } from './key-rotation.ts';
 import { defaultDrainTimeoutMs, ElementService } from './element-service.ts';
@@ -173,17 +172,16 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
    * ```
    */
   static register(options: PoolElementOptions): Promise<PoolElement> {
-    return PoolElement.registerGuarded(options, () => undefined);
+    return PoolElement.registerWith(options);
   }
 
   /**
-   * @param guard may throw when it learns whether only this machine reaches the element, before anybody does
+   * {@link register} for the layers above.
    * @param check with `service`: replaces `healthy`, and gets the address that users are told
    * @internal
    */
-  static async registerGuarded(
+  static async registerWith(
     given: PoolElementOptions,
-    guard: ListenGuard,
     check?: ServerCheck,
     layer = plainSessions,
   ): Promise<PoolElement> {
@@ -222,7 +220,6 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       );
       if (service === undefined) {
         const where = await listenForClients(element.#options, network, registrars, {
-          guard,
           accept: (association) => element.#accept(association),
           onListening: (endpoint) => (element.#endpoint = endpoint),
           onTls: () => element.#service.listensWithTls(),

@@ -156,8 +156,7 @@ export async function startServer(
         balance(joined, elementOptions, options, { reports, scheduler, hasState, log }),
     },
   );
-  const register = (): Promise<PoolElement> =>
-    PoolElement.registerGuarded(elementOptions, () => undefined, undefined, layer);
+  const register = (): Promise<PoolElement> => PoolElement.registerWith(elementOptions, undefined, layer);
   const starting = origin ? replacingReloaded(pool, origin, drainTimeoutMs, register) : register();
   const element = await starting.finally(() => started.abort());
   for (const signal of drainSignals) drainOn(signal, element, shutdown);
