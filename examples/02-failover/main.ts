@@ -13,15 +13,15 @@ async function serve(session: ServedSession): Promise<void> {
 
 const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
 const registrars = [registrar.asapAddress];
-const cookies = { keys: new Map([[1, randomBytes(32)]]), sealingKeyId: 1 }; // the same at all servers
-const first = await PoolElement.register({ pool: 'apples', serve, commits: true, cookies, registrars });
+const key = randomBytes(32).toString('hex'); // encrypts the state; the same at all servers
+const first = await PoolElement.register({ pool: 'apples', serve, commits: true, key, registrars });
 
 const user = new PoolUser({ registrars });
-const session = await user.openSession('apples', { commits: true });
+const session = await user.openSession('apples');
 session.on('failover', () => console.log('failover'));
 console.log((await session.request('2')).text());
 
-const second = await PoolElement.register({ pool: 'apples', serve, commits: true, cookies, registrars });
+const second = await PoolElement.register({ pool: 'apples', serve, commits: true, key, registrars });
 await first.abort(); // as if its process had died
 console.log((await session.request('3')).text());
 

@@ -19,30 +19,20 @@ const frames = 200;
 
 if (registrarAddress === undefined) await listen();
 else {
-  const keys = new Map([[1, Buffer.from(process.env['COOKIE_KEY'] ?? '', 'hex')]]);
   const options = { registrars: [registrarAddress], elementId: Number(elementId) };
-  const server = await PoolElement.register({
-    ...options,
-    pool: 'Media',
-    cookies: { keys, sealingKeyId: 1 },
-    serve,
-  });
-  process.once('SIGTERM', () => void server.drain().then(() => process.exit())); // a PoolElement handles no signals itself
+  await PoolElement.register({ ...options, pool: 'Media', commits: true, serve });
   process.once('disconnect', () => process.exit());
   process.send?.('serving');
 }
 
 async function serve(session: ServedSession): Promise<void> {
-  session.once('state-refused', () => session.reject());
-  // A new listener asks for a title. One that comes from another server brings its cookie instead.
-  const request = session[Symbol.asyncIterator]().next();
-  await Promise.race([request, once(session, 'state')]);
+  // A listener that comes from another server brings its state. A new one asks for a title.
   if (session.stateParts !== undefined) return play(session, session.stateParts);
-  const { value: title } = await request;
-  if (title === undefined) return;
-  const parts = { private: Buffer.from('account 4711'), immutable: title.data, public: position(0) };
-  session.saveState(parts);
-  await play(session, parts);
+  for await (const title of session) {
+    const parts = { private: Buffer.from('account 4711'), immutable: title.data, public: position(0) };
+    await session.commit(title, { state: parts });
+    return play(session, parts);
+  }
 }
 
 async function play(session: ServedSession, parts: StateParts): Promise<void> {
@@ -71,7 +61,7 @@ function position(offset: number): Buffer {
 async function listen(): Promise<void> {
   const source = library.get('film') ?? Buffer.alloc(0);
   const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
-  const env = { ...process.env, COOKIE_KEY: randomBytes(32).toString('hex') };
+  const env = { ...process.env, RSERPOOL_KEY: randomBytes(32).toString('hex') };
   const servers = ['1', '2'].map((id) => fork(program, [file, registrar.asapAddress, id], { env }));
   await Promise.all(servers.map((server) => once(server, 'message')));
 

@@ -165,8 +165,9 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
    * await PoolElement.register({
    *   pool: 'echo',
    *   policy: { name: 'weighted-round-robin', weight: 2 },
+   *   commits: true,
    *   async serve(session) {
-   *     for await (const message of session) await session.send(message.data);
+   *     for await (const message of session) await session.commit(message, { reply: message.data });
    *   },
    * });
    * ```
@@ -343,8 +344,9 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
    *
    * const server = await PoolElement.register({
    *   pool: 'echo',
+   *   commits: true,
    *   async serve(session) {
-   *     for await (const message of session) await session.send(message.data);
+   *     for await (const message of session) await session.commit(message, { reply: message.data });
    *   },
    * });
    * process.once('SIGTERM', () => void server.drain(20_000));

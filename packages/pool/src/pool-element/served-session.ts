@@ -34,18 +34,17 @@ import type { CommitBacklog } from './session-metrics.ts';
 export type * from './served-session-types.ts';
 
 /**
- * The server's side of a session of the message API. Receive messages with `for await`, and confirm them with {@link commit}. Without the
- * option `commits`, use {@link saveState} and {@link send} instead, and make requests idempotent.
+ * The server's side of a session of the message API. Receive messages with `for await`, and confirm them with {@link commit}. With
+ * `commits: false`, use {@link saveState} and {@link send} instead, and make requests idempotent.
  *
- * After a failover, the state of the previous server arrives before the first message. The loop ends normally however the session ends;
+ * After a failover, `serve` starts with the state of the previous server in {@link state}. The loop ends normally however the session ends;
  * {@link endReason} says how.
  * @example
  * ```ts
  * import { PoolElement, type ServedSession } from 'rserpool';
  *
  * async function serve(session: ServedSession): Promise<void> {
- *   let total = 0;
- *   session.on('state', (saved) => (total = Number(Buffer.from(saved).toString())));
+ *   let total = session.state ? Number(Buffer.from(session.state).toString()) : 0;
  *   for await (const message of session) {
  *     total += Number(message.text());
  *     await session.commit(message, { state: Buffer.from(`${total}`), reply: `${total}` });
@@ -165,8 +164,8 @@ export class ServedSession
   }
 
   /**
-   * The state that the previous element saved; undefined if the session began here. It is set before the first message
-   * arrives, and with the option `commits` before `serve` is called. Neither `commit` nor `saveState` changes it.
+   * The state that the previous element saved; undefined if the session began here. It is set before `serve` is called,
+   * or with `commits: false` before the first message arrives. Neither `commit` nor `saveState` changes it.
    */
   get state(): Uint8Array | undefined {
     return this.#restored.readBytes();
@@ -267,13 +266,13 @@ export class ServedSession
   }
 
   /**
-   * Sends a copy of the session's state to the client, as a state cookie. If this server fails, the next one resumes from the last state
-   * that the client has received. Without the option `cookies` or a credential, the client can read and forge the state.
+   * Saves a checkpoint: sends the client a copy of the state, without committing a message. If this server fails, the next one resumes
+   * from the last state that the client has received. Use it for the progress of a long job, after you have committed its request.
    *
-   * A state can also have three parts, which requires state keys. Each call replaces all three, including a public part that the client
-   * has updated; an omitted part is empty. Large unchanged parts are not sent again.
-   * @throws `RSerPoolError` with the code `invalid-argument` if the state does not fit into a cookie (65,452 bytes if encrypted), or
-   * has parts although there are no state keys. With the option `commits` it always throws; use {@link commit}.
+   * A state can also have three parts, which requires a state key. Each call replaces all three, including a public part that the client
+   * has updated; an omitted part is empty.
+   * @throws `RSerPoolError` with the code `invalid-argument`: if a message that the loop has yielded is not committed yet (pass the state
+   * to {@link commit} then), if the state does not fit into a cookie (65,464 bytes), or if it needs a state key and the server has none.
    */
   saveState(state: Uint8Array | OrUndefined<Partial<StateParts>>): void {
     this.#mode.saveState(state);
