@@ -8,6 +8,8 @@ export { PoolElement } from './pool-element/pool-element.ts';
 export type { PoolElementEvents } from './pool-element/pool-element-events.ts';
 export type { AdvertisedAddresses, PoolElementOptions } from './pool-element/pool-element-options.ts';
 export type { CookieKeys } from './pool-element/cookie-keys.ts';
+export { sealToken } from './pool-element/seal-token.ts';
+export type { SealTokenOptions } from './pool-element/seal-token.ts';
 export { ServedSession } from './pool-element/served-session.ts';
 export type {
   BatchOptions,

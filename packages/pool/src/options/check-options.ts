@@ -23,7 +23,7 @@ export type Given<Options extends object> = { [Name in keyof Options]: Exclude<O
 
 /** The options whose value is a secret, contains one, or is easily confused with one. Errors show only the type and size of their values. */
 const secretOptions =
-  /^(key|from|credential|tls|tlsFiles(\.(key|pskFile))?|cookies(\.keys)?|meta(\..*)?|saveSession|session state.*)$/;
+  /^(key|from|token|credential|tls|tlsFiles(\.(key|pskFile))?|cookies(\.keys)?|meta(\..*)?|saveSession|session state.*)$/;
 
 /** @param expected completes the sentence "expected …" */
 export function wrongArgument(what: string, expected: string, value: unknown): RSerPoolError {
