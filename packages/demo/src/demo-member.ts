@@ -79,6 +79,7 @@ async function runElement(order: Order<'element'>, leaving: AbortSignal): Promis
     maxSessions,
     cookies: cookieKey && { keys: new Map([[1, cookieKey]]), sealingKeyId: 1 },
     signal: leaving,
+    signals: false,
     timeoutMs: Infinity, // a visitor may have killed all registrars
   } as const;
   const impatience = setTimeout(() => report('no-registrar'), patienceMs);

@@ -132,12 +132,6 @@ test('by default, a drain closes its sessions after four fifths of 10 seconds', 
   expect(served.endReason).toBe('closed-by-server');
 });
 
-test('a PoolElement does not listen for SIGTERM', async () => {
-  const listeners = process.listeners('SIGTERM');
-  await startPool(true);
-  expect(process.listeners('SIGTERM')).toEqual(listeners);
-});
-
 test('await using closes sessions, clients, servers and registrars', async () => {
   const dispose = (resource: AsyncDisposable) => resource[Symbol.asyncDispose]();
   const registrar = await startRegistrar();

@@ -176,12 +176,14 @@ export function clientOptions(
  */
 export function elementOptions(
   values: SettingValues<typeof elementSettings>,
-): RegistrarUserOptions & Pick<PoolElementOptions, 'labels' | 'allowDrain' | 'startDrained' | 'probes'> {
+): RegistrarUserOptions &
+  Pick<PoolElementOptions, 'labels' | 'allowDrain' | 'startDrained' | 'probes' | 'signals'> {
   const labels = labelsOf(values.label, '--label');
   return {
     ...registrarUserOptions(values, 'listens'),
     insecure: values.insecure,
     probes: false, // RSERPOOL_PROBES is only for the commands that have --probes
+    signals: false, // each command leaves its pool in its own way, and has its own exit codes
     ...given({
       labels,
       allowDrain: values.allowDrain || undefined,

@@ -27,6 +27,8 @@ import { cookieKeysCheck } from './cookie-keys.ts';
 import type { CookieKeys } from './cookie-keys.ts';
 import { policy } from '../options/policy.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+import { signalChecks } from './signals.ts';
+import type { SignalOptions } from './signals.ts';
 import type { ServedSession } from './served-session.ts';
 import { policyModuleCheck } from '../policies/policy-module.ts';
 import type { PolicyModule } from '../policies/policy-module.ts';
@@ -45,6 +47,7 @@ export interface PoolElementOptions
     OrUndefined<ClientOptions>,
     HealthCheckOptions,
     ProbeOptions,
+    SignalOptions,
     OrUndefined<
       Pick<
         PoolElementEngineOptions,
@@ -92,7 +95,7 @@ export interface PoolElementOptions
    */
   readonly startDrained?: boolean | undefined;
   /**
-   * The limit for a drain, whether `drain()`, an operator or a failed health check has caused it. Sessions that are still open after four
+   * The limit for a drain, whether a signal, `drain()`, an operator or a failed health check has caused it. Sessions that are still open after four
    * fifths of this time are closed, and continue at another server. Default: 10,000, or 5,000 after a failed health check.
    */
   readonly drainTimeoutMs?: number | undefined;
@@ -216,6 +219,7 @@ export const poolElementChecks: Checks<Omit<PoolElementOptions, 'commits' | 'res
   allowDrain: flag,
   startDrained: flag,
   drainTimeoutMs: milliseconds,
+  ...signalChecks,
   probes: probesCheck,
   listen: address,
   asapListen: address,

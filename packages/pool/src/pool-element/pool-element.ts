@@ -54,7 +54,10 @@ import { ServedSession } from './served-session.ts';
 import { SessionMetrics } from './session-metrics.ts';
 import type { SessionSettings } from './serving-mode.ts';
 import { FinishingSessions } from './finishing-sessions.ts';
-import { drainSessions, waitUntilEmpty, workShare } from './session-drain.ts';
+import { announceDrain, endSessions, waitUntilEmpty, workShare } from './session-drain.ts';
+import { Departure } from './departure.ts';
+import type { Initiator } from './departure.ts';
+import { drainOnSignals } from './signals.ts';
 import { udpPortOf } from '../network/transports.ts';
 import { deferred, waitFor, timeoutMsBeside } from '../waiting.ts';
 import type { Deferred } from '../waiting.ts';
@@ -88,6 +91,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     this.#context,
   );
   readonly #over = new AbortController();
+  readonly #departure = new Departure();
   readonly #registration: Registration;
   #endpoint: Endpoint | undefined;
   /** What the option `service` names. */
@@ -154,7 +158,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
 
   /**
    * Starts a server of the message API, and resolves when a registrar has accepted it. The option `serve` is called for each session; if
-   * it throws, only that session is aborted. If the promise rejects, nothing is left running.
+   * it throws, only that session is aborted. If the promise rejects, nothing is left running. By default, the server drains on SIGTERM.
    * @throws `RSerPoolError` with the code `no-registrar` if no registrar answers within `timeoutMs`; `timeout` if the health check does
    * not pass in that time; `registration-rejected`, for example if the pool has another policy; `listen-failed`, `access-denied`,
    * `aborted`, `invalid-argument`, `transport-unavailable` or `worker-failed`.
@@ -206,6 +210,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     element.#policyUpdates = updates;
     const registrars = registrarPlaces(options, network);
     let hasJoined = false;
+    const started = new AbortController();
     try {
       const facts = {
         pool: options.pool,
@@ -219,6 +224,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
         (...entry) => network.host.log(...entry),
         () => elementProbes(element, element.#service.description.labels, facts),
       );
+      if (element.#probes !== undefined) element.#abortStartOnSignals(started.signal);
       if (service === undefined) {
         const where = await listenForClients(element.#options, network, registrars, {
           accept: (association) => element.#accept(association),
@@ -240,8 +246,11 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     } catch (thrown) {
       element.#leave();
       throw RSerPoolError.from(thrown);
+    } finally {
+      started.abort();
     }
     hasJoined = true;
+    element.#drainOnSignals();
     updates?.start(element.#registration);
     layer.onJoined(element, reportsTo(element.#service, updates));
     return element;
@@ -336,6 +345,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
    * Shuts the server down gracefully. The server leaves its pool and accepts no new sessions. Within a quarter of the time it emits 'drain'
    * on each open session. After four fifths of the time it closes the remaining sessions, and their clients continue at another server from
    * the state that was saved last. Messages that `serve` has not read by the end are logged as a warning before the promise resolves.
+   * By default, SIGTERM starts a drain; a call of this method takes it over.
    * @param timeoutMs The limit for the whole shutdown, whether or not a registrar answers. Default: the option `drainTimeoutMs`.
    * @throws `RSerPoolError` with the code `invalid-argument` if `timeoutMs` is negative or not a number.
    * @example
@@ -349,28 +359,58 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
    *     for await (const message of session) await session.commit(message, { reply: message.data });
    *   },
    * });
-   * process.once('SIGTERM', () => void server.drain(20_000));
+   * await server.drain(20_000);
    * ```
    */
   async drain(timeoutMs = this.#options.drainTimeoutMs ?? defaultDrainTimeoutMs): Promise<void> {
     if (isListenerArgument(timeoutMs)) return this.drain();
     milliseconds(timeoutMs, 'timeoutMs');
-    if (this.#sessions.open.size === 0 && this.#finishing.isEmpty && this.#layer.lastingWork.size === 0)
-      await this.deregister(timeoutMs);
-    else await this.#drainWork(timeoutMs);
+    await this.#departure.byApplication(this.#drain(timeoutMs));
+  }
+
+  /** @param replaced aborted when another call takes over */
+  async #drain(timeoutMs: number, replaced?: AbortSignal): Promise<void> {
+    const { host } = this.#network;
+    const endMs = host.nowMs() + timeoutMs;
+    const isIdle =
+      this.#sessions.open.size === 0 && this.#finishing.isEmpty && this.#layer.lastingWork.size === 0;
+    if (!isIdle) await this.#finishWork(timeoutMs, replaced);
+    if (replaced?.aborted === true) return;
+    await this.#deregister(Math.max(0, endMs - host.nowMs()));
     for (const session of this.#finishing.unfinished) session.reportUnfinishedWork();
   }
 
-  async #drainWork(timeoutMs: number): Promise<void> {
+  async #finishWork(timeoutMs: number, replaced: AbortSignal | undefined): Promise<void> {
     const { host } = this.#network;
     const startMs = host.nowMs();
-    const endMs = startMs + timeoutMs;
+    const isAnnounced = replaced === undefined && this.#departure.wasBegunBySignal;
     this.#service.leave();
     this.#context.run(() => this.#over.abort());
-    await drainSessions(host, this.#sessions.open, timeoutMs);
+    const sessions = [...this.#sessions.open];
+    const ended = endSessions(host, sessions, timeoutMs, replaced);
+    if (!isAnnounced) announceDrain(sessions, timeoutMs);
+    await ended;
     await waitUntilEmpty(this.#layer.lastingWork, startMs + workShare * timeoutMs - host.nowMs());
-    await this.#finishing.finished(Math.max(0, endMs - host.nowMs()));
-    await this.deregister(Math.max(0, endMs - host.nowMs()));
+    await this.#finishing.finished(Math.max(0, startMs + timeoutMs - host.nowMs()));
+  }
+
+  #drainOnSignals(): void {
+    const { drainTimeoutMs = defaultDrainTimeoutMs } = this.#options;
+    const leave = (): Promise<Initiator> =>
+      this.#departure.bySignal((replaced) => this.#drain(drainTimeoutMs, replaced));
+    drainOnSignals({ signal: this.signal, leave }, this.#options, (...entry) =>
+      this.#network.host.log(...entry),
+    );
+  }
+
+  /** With probes, a server waits for its registrar without limit, and the first process of a container ignores unhandled signals. */
+  #abortStartOnSignals(started: AbortSignal): void {
+    const leave = (): Promise<Initiator> => {
+      if (this.#options.signal?.aborted === true) return Promise.resolve('application');
+      this.#leave();
+      return Promise.resolve('signal');
+    };
+    drainOnSignals({ signal: started, leave }, this.#options, (...entry) => this.#network.host.log(...entry));
   }
 
   /**
@@ -381,6 +421,10 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   async deregister(timeoutMs = leaveTimeoutMs): Promise<void> {
     if (isListenerArgument(timeoutMs)) return this.deregister();
     milliseconds(timeoutMs, 'timeoutMs');
+    await this.#departure.byApplication(this.#deregister(timeoutMs));
+  }
+
+  async #deregister(timeoutMs: number): Promise<void> {
     this.#stop(timeoutMs);
     await this.#sessions.closeAll(this.#network.host, timeoutMs);
     await this.#registration.stopped.promise;
@@ -398,7 +442,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   /** Aborts all sessions, as if the process had died, and then deregisters, which takes at most 5 seconds. Use it to test failover. */
   async abort(): Promise<void> {
     this.#leave();
-    await this.#registration.stopped.promise;
+    await this.#departure.byApplication(this.#registration.stopped.promise);
   }
 
   #take(event: PoolElementEvent): void {

@@ -32,13 +32,34 @@ export function limitClosing(host: Host, sessions: Iterable<ServedSession>, time
  * after four fifths of it, and aborts them at its end. Resolves when all have ended.
  * @param signal leaves the remaining sessions alone, and resolves
  */
-export async function drainSessions(
+export function drainSessions(
   host: Host,
   open: Iterable<ServedSession>,
   timeoutMs: number,
   signal?: AbortSignal,
 ): Promise<void> {
   const sessions = [...open];
+  const ended = endSessions(host, sessions, timeoutMs, signal);
+  announceDrain(sessions, timeoutMs, signal);
+  return ended;
+}
+
+/** The events of {@link drainSessions}. */
+export function announceDrain(
+  sessions: readonly ServedSession[],
+  timeoutMs: number,
+  signal?: AbortSignal,
+): void {
+  void spread(sessions, timeoutMs / 4, (session) => signal?.aborted === true || session.emitDrain(signal));
+}
+
+/** The time limits of {@link drainSessions}. */
+export async function endSessions(
+  host: Host,
+  sessions: readonly ServedSession[],
+  timeoutMs: number,
+  signal?: AbortSignal,
+): Promise<void> {
   const timers = [
     host.setTimer(workShare * timeoutMs, () => {
       for (const session of sessions) void session.close();
@@ -48,7 +69,6 @@ export async function drainSessions(
   const calledOff = deferred();
   signal?.addEventListener('abort', () => calledOff.resolve(), { once: true });
   const ended = Promise.all(sessions.map((session) => session.ended));
-  void spread(sessions, timeoutMs / 4, (session) => signal?.aborted === true || session.emitDrain(signal));
   await Promise.race([ended, calledOff.promise]);
   for (const timer of timers) timer.cancel();
   if (signal?.aborted === true) return;

@@ -1,6 +1,5 @@
 import { plainCookies } from '@rserpool/pool-engine';
 import type { CallScheduler } from '@rserpool/rpc-engine';
-import type { PoolElement } from '@rserpool/pool';
 import type { ProtocolLayer } from '@rserpool/pool/internal';
 import type { CallMetrics } from './call-metrics.ts';
 import type { Handlers } from './handlers.ts';
@@ -11,10 +10,7 @@ interface ServerParts {
   readonly meter: CallMetrics;
 }
 
-interface ServerEvents extends Pick<ProtocolLayer, 'onStateKey' | 'onJoined'> {
-  /** The server has probes, so it waits for its registrar without a limit. */
-  readonly onWaiting: (element: PoolElement) => void;
-}
+type ServerEvents = Pick<ProtocolLayer, 'onStateKey' | 'onJoined'>;
 
 /** Shows a pool element the calls and sessions on its connections, which policies, operators and drains need. */
 export function callLayer({ service, scheduler, meter }: ServerParts, events: ServerEvents): ProtocolLayer {
@@ -28,10 +24,7 @@ export function callLayer({ service, scheduler, meter }: ServerParts, events: Se
     lastingWork: service.steps.work,
     seal: plainCookies, // the engine of calls seals them itself
     onStateKey: events.onStateKey,
-    onProbes(registry, element, sessions) {
-      meter.addTo(registry, scheduler, sessions);
-      events.onWaiting(element);
-    },
+    onProbes: (registry, _element, sessions) => meter.addTo(registry, scheduler, sessions),
     onJoined(element, reports) {
       meter.recent.report((figures) => reports.figures(figures), element.signal);
       service.steps.meter = meter;

@@ -1,9 +1,7 @@
-import { constants } from 'node:os';
 import { maxValueBytes } from '@rserpool/rpc-engine';
 import type { PoolElementOptions } from '@rserpool/pool';
 import {
   callback,
-  check,
   flag,
   integer,
   listOf,
@@ -139,14 +137,6 @@ export interface ServeOptions<H = object, Context = never>
   readonly memoryBudget?: boolean | undefined;
   /** How many streams may be open at the same time. Further streams fail with 'overloaded'. Default: 10,000. */
   readonly maxStreams?: number | undefined;
-  /** The process signals on which the server drains; false for none. Default: `['SIGTERM']`. */
-  readonly signals?: boolean | readonly NodeJS.Signals[] | undefined;
-  /**
-   * Whether the process exits once a signal has drained its servers. Pass `false` if the application ends the process itself. Pass `true` to
-   * exit even if something else listens for the signal, as libraries such as signal-exit do; the exit does not wait for such a listener. If
-   * the servers of a process differ, `false` wins. Default: Node's rule, so the process exits unless it has another listener for the signal.
-   */
-  readonly exitAfterDrain?: boolean | undefined;
   /**
    * The limit for a drain, whether a signal, an operator or a failed health check has caused it. Running calls get four fifths of this time
    * to finish, and streams get half; then they run again at another server. Set it above your longest call, and below the time after which
@@ -168,10 +158,6 @@ export interface ServeOptions<H = object, Context = never>
 }
 
 const methodNames = listOf('names of methods', text);
-const signalName = check(
-  "a signal that a process can handle, such as 'SIGTERM'",
-  (name) => typeof name === 'string' && Object.hasOwn(constants.signals, name) && !/KILL|STOP/.test(name),
-);
 
 const servedMethodNames: Check = (value, what) => {
   if (value !== undefined) return methodNames(value, what);
@@ -212,8 +198,6 @@ export const serveChecks: Checks<ServeOptions<object, unknown>> = {
   adaptiveConcurrency: flag,
   memoryBudget: flag,
   maxStreams: number(0),
-  signals: (value, what) => (typeof value === 'boolean' ? value : listOf('signals', signalName)(value, what)),
-  exitAfterDrain: flag,
   load: callback,
   rebalanceIntervalMs: milliseconds,
 };

@@ -37,8 +37,6 @@ import type {
   ServedApi,
   StrictlyChecked,
 } from './serve-types.ts';
-import { drainOn } from './signals.ts';
-import type { AfterDrain, Shutdown } from './signals.ts';
 import { StateKeys, digest, missingKeyError } from './state-keys.ts';
 import { journalCiphers } from '../steps/journal-ciphers.ts';
 import type { StepTestOptions } from '../steps/test-checks.ts';
@@ -108,7 +106,7 @@ export async function startServer(
   { testing, origin }: ServerSetup,
 ): Promise<PoolElement> {
   const startupContext = AsyncContext.capture();
-  const { signals = true, drainTimeoutMs = 10_000 } = options;
+  const { drainTimeoutMs = 10_000 } = options;
   const log = guardedLog(options.log ?? consoleLog);
   const service = new Handlers(pool, handlers, options, log, testing);
   const hasState = service.newState !== undefined;
@@ -133,9 +131,6 @@ export async function startServer(
     movesSessions: testing !== undefined,
     requestContext: () => startupContext,
   };
-  const drainSignals = signals === true ? (['SIGTERM'] as const) : signals === false ? [] : signals;
-  const shutdown = { timeoutMs: drainTimeoutMs, afterDrain: afterDrainOf(options.exitAfterDrain), log };
-  const started = new AbortController();
   const meter = new CallMetrics(service.methods);
   const hostName = serverLabels(withClientEnvironment(options, elementVariables).labels)['host'];
   const invitesComparison = !namesPolicy(options) && options.load === undefined;
@@ -151,21 +146,12 @@ export async function startServer(
     { service, scheduler, meter },
     {
       onStateKey: guarded('state.key', (text: string) => keys?.renew(text), log),
-      onWaiting: (waiting) => abortStartupOn(drainSignals, waiting, started.signal, shutdown),
       onJoined: (joined, reports) =>
         balance(joined, elementOptions, options, { reports, scheduler, hasState, log }),
     },
   );
   const register = (): Promise<PoolElement> => PoolElement.registerWith(elementOptions, undefined, layer);
-  const starting = origin ? replacingReloaded(pool, origin, drainTimeoutMs, register) : register();
-  const element = await starting.finally(() => started.abort());
-  for (const signal of drainSignals) drainOn(signal, element, shutdown);
-  return element;
-}
-
-function afterDrainOf(exitAfterDrain: boolean | undefined): AfterDrain {
-  if (exitAfterDrain === undefined) return 'exit-if-no-listener';
-  return exitAfterDrain ? 'exit' : 'stay';
+  return origin ? replacingReloaded(pool, origin, drainTimeoutMs, register) : register();
 }
 
 function namesPolicy({ policy, policyModule }: Given<ServeOptions<object, unknown>>): boolean {
@@ -180,20 +166,6 @@ function defaultPolicy(
   if (policyModule === undefined) return hasState ? policies.sessions : policies.calls;
   if (load === undefined) return undefined;
   throw wrongArgument('load', "nothing, since the report() of 'policyModule' replaces it", load);
-}
-
-/** With probes, a server waits for its registrar without limit, and the first process of a container ignores unhandled signals. */
-function abortStartupOn(
-  signals: readonly NodeJS.Signals[],
-  startup: { abort(): void },
-  started: AbortSignal,
-  shutdown: Shutdown,
-): void {
-  const drain = (): Promise<void> => {
-    startup.abort();
-    return Promise.resolve();
-  };
-  for (const signal of signals) drainOn(signal, { signal: started, drain }, shutdown);
 }
 
 function balance(

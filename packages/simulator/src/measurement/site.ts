@@ -51,6 +51,7 @@ export class Site {
       listen: loopback,
       calculationsPerSecond,
       timeoutMs,
+      signals: false,
     };
     const leastUsed = { name: 'least-used', load: 0 } as const;
     const withDpf = { name: 'least-used-dpf', load: 0, loadDpf: loadPerDistanceMs, distanceMs: 0 } as const;

@@ -1,5 +1,4 @@
-// Serves sessions with commits. Like `serve`, it drains at SIGTERM, and then lets the signal end the process.
-import { once } from 'node:events';
+// Serves sessions with commits.
 import { PoolElement } from 'rserpool';
 import type { PoolElementOptions } from 'rserpool';
 import { report } from '../events.ts';
@@ -19,14 +18,9 @@ const pools: readonly PoolElementOptions[] = [
   { pool: chainPool, serve: (session) => serveChain(session, onChainWork) },
   { pool: rowPool, resumable: true, serve: (session) => serveRows(session, onRowWork) },
 ];
-const terminated = once(process, 'SIGTERM');
-const elements = await Promise.all(
+await Promise.all(
   pools.map(async (options) => {
     const element = await PoolElement.register({ ...common, ...options });
     report({ event: 'joined', pool: options.pool, elementId: element.id });
-    return element;
   }),
 );
-await terminated;
-await Promise.all(elements.map((element) => element.drain()));
-process.kill(process.pid, 'SIGTERM');

@@ -1,10 +1,43 @@
 // Servers leave their pools when the process is told to end, and then decide together whether it ends.
 import { constants } from 'node:os';
-import type { Log, PoolElement } from '@rserpool/pool';
 import { nextTurn } from '@rserpool/runtime';
+import { check, flag, listOf } from '../options/check-options.ts';
+import type { Checks } from '../options/check-options.ts';
+import type { Log } from '../log.ts';
+import type { Initiator } from './departure.ts';
+
+/** What a server does when its process gets a signal. */
+export interface SignalOptions {
+  /**
+   * The process signals on which the server drains; false for none. If your own listener calls `drain(ms)`, that limit holds instead of
+   * `drainTimeoutMs`. Worker threads get no signals. Default: `['SIGTERM']`.
+   */
+  readonly signals?: boolean | readonly NodeJS.Signals[] | undefined;
+  /**
+   * Whether the process exits once a signal has drained its servers. Pass `false` if the application ends the process itself. Pass `true` to
+   * exit even if something else listens for the signal, as libraries such as signal-exit do; the exit does not wait for such a listener. If
+   * the servers of a process differ, `false` wins. Default: Node's rule, so the process exits unless it has another listener for the signal.
+   */
+  readonly exitAfterDrain?: boolean | undefined;
+}
+
+const signalName = check(
+  "a signal that a process can handle, such as 'SIGTERM'",
+  (name) => typeof name === 'string' && Object.hasOwn(constants.signals, name) && !/KILL|STOP/.test(name),
+);
+
+export const signalChecks: Checks<SignalOptions> = {
+  signals: (value, what) => (typeof value === 'boolean' ? value : listOf('signals', signalName)(value, what)),
+  exitAfterDrain: flag,
+};
 
 /** A server, or one that still waits for its pool. */
-type Leaver = Pick<PoolElement, 'signal' | 'drain'>;
+interface Leaver {
+  /** Aborted when a signal would no longer concern it. */
+  readonly signal: AbortSignal;
+  /** Resolves when it has left its pool. */
+  leave(): Promise<Initiator>;
+}
 
 /**
  * What follows a drain. If the servers of a process differ, the earliest in this list holds.
@@ -13,11 +46,9 @@ type Leaver = Pick<PoolElement, 'signal' | 'drain'>;
  * - `exit-if-no-listener` is Node's own rule: a signal ends the process unless the application listens for it.
  */
 const afterDrains = ['stay', 'exit', 'exit-if-no-listener'] as const;
-export type AfterDrain = (typeof afterDrains)[number];
+type AfterDrain = (typeof afterDrains)[number];
 
-export interface Shutdown {
-  /** How long the drain may take. */
-  readonly timeoutMs: number;
+interface Shutdown {
   readonly afterDrain: AfterDrain;
   readonly log: Log;
 }
@@ -32,7 +63,22 @@ const draining = new Map<NodeJS.Signals, AfterDrain>();
 /** Signals that end the process after the drain. */
 const fatal = new Set<NodeJS.Signals>();
 
-export function drainOn(signal: NodeJS.Signals, element: Leaver, shutdown: Shutdown): void {
+export function drainOnSignals(
+  leaver: Leaver,
+  { signals = true, exitAfterDrain }: SignalOptions,
+  log: Log,
+): void {
+  if (signals === false) return;
+  const shutdown = { afterDrain: afterDrainOf(exitAfterDrain), log };
+  for (const signal of signals === true ? (['SIGTERM'] as const) : signals) drainOn(signal, leaver, shutdown);
+}
+
+function afterDrainOf(exitAfterDrain: boolean | undefined): AfterDrain {
+  if (exitAfterDrain === undefined) return 'exit-if-no-listener';
+  return exitAfterDrain ? 'exit' : 'stay';
+}
+
+function drainOn(signal: NodeJS.Signals, element: Leaver, shutdown: Shutdown): void {
   const elements = watched.get(signal) ?? new Map<Leaver, Shutdown>();
   // In front of the others, since Node removes a `once` listener before it calls it.
   if (!watched.has(signal))
@@ -74,7 +120,11 @@ async function drainAll(
   afterDrain: AfterDrain,
 ): Promise<void> {
   draining.set(signal, afterDrain);
-  await Promise.allSettled(leavers.map(([element, { timeoutMs }]) => element.drain(timeoutMs)));
+  await Promise.resolve(); // the application's listeners go first, since they may stop a server in their own way
+  const outcomes = await Promise.allSettled(leavers.map(([leaver]) => leaver.leave()));
+  const isHandledByApplication = outcomes.some(
+    (outcome) => outcome.status === 'fulfilled' && outcome.value === 'application',
+  );
   // An application that no longer listens may just have sent the signal again. Node drops it unless we listen for one whole turn more.
   if (!fatal.has(signal) && endsProcess(afterDrain, process.listeners(signal)))
     await nextTurn().then(nextTurn);
@@ -82,7 +132,7 @@ async function drainAll(
   const isFatal = fatal.delete(signal);
   if (isFatal || watched.get(signal)?.size === 0) unwatch(signal);
   if (isFatal) raise(signal, afterDrain);
-  else if (afterDrain === 'exit-if-no-listener') {
+  else if (afterDrain === 'exit-if-no-listener' && !isHandledByApplication) {
     const text = `The process keeps running, because the application or a library listens for ${signal} too. Set the option 'exitAfterDrain': true to exit, or false if the application does that itself.`;
     leavers[0]?.[1].log('warn', 'drained without exit', { text });
   }
