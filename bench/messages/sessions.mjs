@@ -66,8 +66,7 @@ export async function clientOf(settings) {
     for (let sent = 0; sent < count; sent++)
       await (load === 'requests' ? session.request(data) : session.send(data));
     if (load === 'upload') await session[Symbol.asyncIterator]().next();
-    const { undelivered } = await session.close();
-    if (undelivered.length > 0) throw new Error(`${undelivered.length} messages are undelivered`);
+    await session.close();
     return states;
   };
 }

@@ -1,5 +1,6 @@
 import { types } from 'node:util';
 import { TransportError } from '@rserpool/pool-engine';
+import type { PositionedMessage } from '@rserpool/pool-engine';
 import { messageOf } from '@rserpool/runtime';
 
 /** Every `code` that an {@link RSerPoolError} can have. */
@@ -20,8 +21,10 @@ export const ErrorCode = {
   registrationRejected: 'registration-rejected',
   /** The access file, a server or a registrar does not allow it. The message says what, and to whom. */
   accessDenied: 'access-denied',
-  /** The token of the option `from` is damaged or of another pool, or the servers refuse its state. */
+  /** The servers refuse the state of a session, or the token of the option `from` is damaged or of another pool. */
   stateRefused: 'state-refused',
+  /** `close()` could not deliver all messages. The error's `undelivered` lists them, and its `cause` says why. */
+  undelivered: 'undelivered',
   /** There was no reply within `timeoutMs`. */
   timeout: 'timeout',
   /** The caller's AbortSignal fired (its reason is the `cause`), or the session was aborted. */
@@ -63,10 +66,23 @@ export class RSerPoolError extends Error {
   override readonly name = 'RSerPoolError';
   /** What went wrong, for programs. */
   readonly code: ErrorCode;
+  /** With the code `undelivered`: the messages that were not delivered, oldest first. Otherwise empty. */
+  declare readonly undelivered: readonly PositionedMessage[];
+  /** With the code `undelivered`: the number of further such messages, which were not kept. Otherwise 0. */
+  declare readonly lostCount: number;
 
-  constructor(code: ErrorCode, message: string, options?: { cause?: unknown }) {
+  constructor(
+    code: ErrorCode,
+    message: string,
+    options?: { cause?: unknown; undelivered?: readonly PositionedMessage[]; lostCount?: number },
+  ) {
     super(`[${code}] ${message}`, options);
     this.code = code;
+    // They are not enumerable, so that logging the error does not print the application's data.
+    Object.defineProperties(this, {
+      undelivered: { value: options?.undelivered ?? [] },
+      lostCount: { value: options?.lostCount ?? 0 },
+    });
     texts.set(this, message);
   }
 

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type {
   ApplicationMessage,
   CommitOptions,
@@ -244,23 +244,17 @@ test('a poison message ends the session, even if serve closes it in finally', as
   expect(warnings.get('messages not delivered')).toMatch(/maxDeliveryAttempts/);
 });
 
-test('a server with another key reads nothing, and the session waits for one with the right key', async () => {
-  const { open, element, addServer } = await startPool();
+test('a server with another key does not call serve, and the session waits for one with the right key', async () => {
+  const { open, element, addServer, warnings } = await startPool();
   const session = await open();
   await session.request('a');
-  const seen = new Set<string>();
-  await addServer({
-    cookies: keys(2),
-    serve(served) {
-      served.on('state-refused', () => seen.add('refused'));
-      return join(served, (text) => seen.add(text));
-    },
-  });
+  const serve = vi.fn();
+  await addServer({ cookies: keys(2), serve });
   await element.abort();
   const reply = ask(session, 'b');
-  await until(() => seen.size > 0);
+  await until(() => warnings.has('state refused'));
   await addServer();
-  expect([await reply, [...seen]]).toEqual(['ab', ['refused']]);
+  expect([await reply, serve.mock.calls]).toEqual(['ab', []]);
 });
 
 describe('mistakes', () => {

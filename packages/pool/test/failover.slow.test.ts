@@ -66,8 +66,8 @@ test('an element with another key does not take the state', async () => {
   const session = await newUser([registrar]).openSession('TestPool', { commits: false });
   expect(await ask(session, 'a')).toBe('a=1');
   await servedBy(session, elements)?.abort();
-  expect(await ask(session, 'b')).toBe('b=1'); // begins anew: the state cannot be trusted
-  expect(refused).toEqual(['forged']);
+  await expect(session.request('b', { timeoutMs: 60_000 })).rejects.toMatchObject({ code: 'state-refused' });
+  expect(new Set(refused)).toEqual(new Set(['forged']));
 });
 
 test('when all elements are gone a session waits for one to come', async () => {

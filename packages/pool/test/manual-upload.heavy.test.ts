@@ -31,7 +31,7 @@ test("the manual's upload reports a failure, and its next run sends just the mis
     storeToken: (saved: string) => (token = saved),
   };
 
-  await expect(upload(scope)).rejects.toThrow('The upload is incomplete.');
+  await expect(upload(scope)).rejects.toThrow('[undelivered]');
   expect(stored.length).toBeGreaterThanOrEqual(150);
   rejectedRow = undefined;
   await upload(scope);

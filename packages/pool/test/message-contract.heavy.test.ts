@@ -11,7 +11,7 @@ import type {
   ServedSession,
   Session,
 } from '../src/index.ts';
-import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
+import { ask, echo, newUser, startElement, startRegistrar, undeliveredBy } from './world.ts';
 
 async function startPool(
   serve: (session: ServedSession) => void | Promise<void>,
@@ -34,7 +34,7 @@ describe('delivery', () => {
   test('close gives up on a server that does not read, and reports the rest', async () => {
     const { session, served, warnings } = await startPool(ignore, { timing: { closeTimeoutMs: 200 } });
     for (let count = 0; count < 60; count++) session.send(Buffer.alloc(100_000, count)).catch(ignore);
-    const [{ undelivered }] = await Promise.all([session.close(), once(served, 'end')]);
+    const [{ undelivered }] = await Promise.all([undeliveredBy(session.close()), once(served, 'end')]);
     const arrived = (await Readable.from(served).toArray()) as ApplicationMessage[];
     expect(new Set([...arrived, ...undelivered].map(({ data }) => data[0])).size).toBe(60);
     expect(warnings).toContain('messages not delivered');
@@ -42,10 +42,14 @@ describe('delivery', () => {
   });
 
   test('messages count as undelivered if the server rejects the session while it closes', async () => {
-    const { session, served } = await startPool(ignore);
+    const { user, element } = await startPool(ignore);
+    const [session, [served]] = await Promise.all([
+      user.openSession('TestPool', { commits: false, resend: false }),
+      once(element, 'session') as Promise<[ServedSession]>,
+    ]);
     served.reject();
     void session.send(Buffer.from('order'));
-    expect((await session.close()).undelivered.map(({ data }) => String(data))).toEqual(['order']);
+    expect((await undeliveredBy(session.close())).texts).toEqual(['order']);
   });
 
   test('a server that closes reports what it drops, in both directions', async () => {
@@ -57,31 +61,31 @@ describe('delivery', () => {
     await until(() => warnings.includes('messages not read'));
   });
 
-  test.each([
-    [false, ['reply after close']],
-    [true, []],
-  ])("replies to closed clients, with an 'end' listener: %s, log %o", async (listens, expected) => {
-    const warnings: string[] = [];
-    const registrar = await startRegistrar();
-    const element = await startElement([registrar], {
-      processingTimeoutMs: 100_000,
-      log: (level, event) => level === 'warn' && warnings.push(event),
-      async serve(served) {
-        if (listens) served.on('end', ignore);
-        for await (const message of served) {
-          await until(() => served.endReason === 'closed');
-          await served.send(message.data);
-        }
-      },
-    });
-    for (const text of ['first', 'second']) {
-      const session = await newUser([registrar]).openSession('TestPool', { commits: false });
-      await session.send(text);
-      await session.close();
-    }
-    await element.drain();
-    expect(warnings).toEqual(expected);
-  });
+  test.each([false, true])(
+    "replies to closed clients are logged once, with an 'end' listener: %s",
+    async (listens) => {
+      const warnings: string[] = [];
+      const registrar = await startRegistrar();
+      const element = await startElement([registrar], {
+        processingTimeoutMs: 100_000,
+        log: (level, event) => level === 'warn' && warnings.push(event),
+        async serve(served) {
+          if (listens) served.on('end', ignore);
+          for await (const message of served) {
+            await until(() => served.endReason === 'closed');
+            await served.send(message.data);
+          }
+        },
+      });
+      for (const text of ['first', 'second']) {
+        const session = await newUser([registrar]).openSession('TestPool', { commits: false });
+        await session.send(text);
+        await session.close();
+      }
+      await element.drain();
+      expect(warnings).toEqual(['reply after close']);
+    },
+  );
 
   test('with processingTimeoutMs a slow last message finishes, and a drain waits for its commit', async () => {
     const registrar = await startRegistrar();
@@ -167,14 +171,19 @@ describe('events', () => {
     expect(restored).toEqual([2]);
   });
 
-  test('send rejects after an abort, although messages are unread', async () => {
-    const { session, served } = await startPool(ignore);
-    await Promise.all([session.send('read'), session.send('unread')]);
-    await served[Symbol.asyncIterator]().next();
-    session.abort();
-    await once(served.signal, 'abort');
-    await expect(served.send('reply')).rejects.toMatchObject({ code: 'closed' });
-  });
+  test.each([false, true])(
+    'a send after an abort ends the session although messages are unread, with a listener: %s',
+    async (listens) => {
+      const { session, served } = await startPool(ignore);
+      if (listens) served.on('end', ignore);
+      await Promise.all([session.send('read'), session.send('unread')]);
+      await served[Symbol.asyncIterator]().next();
+      session.abort();
+      await once(served.signal, 'abort');
+      await served.send('listed as undelivered');
+      await expect(served.send('reply')).rejects.toMatchObject({ code: 'closed' });
+    },
+  );
 
   const failure = new Error('old format');
   describe.each([

@@ -1,9 +1,8 @@
 // What the end of a server does to messages and states, and what is logged. test/releases/deploys has the combinations.
 import { once } from 'node:events';
-import { PayloadProtocol } from '@rserpool/pool-engine';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, test, vi } from 'vitest';
-import type { Log, ServedSession, Session, SessionOptions } from '../src/index.ts';
+import type { Log, ServedSession, SessionOptions } from '../src/index.ts';
 import { deferred, never } from '../src/waiting.ts';
 import { newUser, startElement, startRegistrar } from './world.ts';
 import type { ElementOptions } from './world.ts';
@@ -54,7 +53,7 @@ test.each(['drain', 'deregister'] as const)(
       }
       served.saveState(Uint8Array.of(texts.length));
     }
-    const { first, session, askNextServer, warnings } = await startPool({ serve }, { resend: true });
+    const { first, session, askNextServer, warnings } = await startPool({ serve });
     await Promise.all([...['a', 'b', 'c'].map((row) => session.send(row)), started.promise]);
     await first[stop](100_000);
     expect(await askNextServer()).toEqual({ state: 3, texts: [] });
@@ -73,7 +72,7 @@ test('a loop whose queue is returned finishes its message, and saves its state',
     }
     served.saveState(Uint8Array.of(texts.length));
   }
-  const { session, served, askNextServer } = await startPool({ serve }, { resend: true });
+  const { session, served, askNextServer } = await startPool({ serve });
   await Promise.all([...['a', 'b', 'c'].map((row) => session.send(row)), started.promise]);
   await served.close();
   served.returnQueue();
@@ -122,7 +121,7 @@ test.each([
         await served.send(message.data);
       }
     }
-    const { session, askNextServer, warnings } = await startPool({ serve }, { resend: true });
+    const { session, askNextServer, warnings } = await startPool({ serve });
     await Promise.all([once(session, 'failover'), session.send('job')]);
     expect(await askNextServer()).toEqual({ state: count, texts });
     expect(warnings('job interrupted')).toHaveLength(warningCount);
@@ -159,24 +158,17 @@ describe('a crash', () => {
   });
 });
 
-test.each<[string, (session: Session) => Promise<unknown[]>]>([
-  ["a new 'disconnect' listener", (session) => once(session, 'disconnect')],
-  ["a new 'failover' listener", (session) => once(session, 'failover')],
-  ["the client's close", async (session) => [await session.close()]],
-])("during the server's close, %s takes the queue back", async (_, takeBack) => {
-  const { session, served } = await startPool({ serve: () => never() });
-  const received = vi.spyOn(served.handler, 'onMessage');
-  const countOf = (protocol: number) =>
-    received.mock.calls.filter(([message]) => message.payloadProtocolId === protocol).length;
-  const reader = served[Symbol.asyncIterator]();
-  for (const text of 'abc') await session.send(text);
-  await Promise.all([reader.next(), until(() => countOf(0) === 3)]);
-  received.mockClear();
-  void served.close();
-  await until(() => countOf(PayloadProtocol.asap) === 1);
-  const left = takeBack(session);
-  await until(() => countOf(PayloadProtocol.asap) === 2);
-  served.finishClose();
-  expect(await left).toMatchObject([{ undelivered: { length: 2 } }]);
-  expect(await reader.next()).toEqual({ done: true, value: undefined });
-});
+test.each([true, false])(
+  "the server's close returns its queue to a client with resend: %s",
+  async (resend) => {
+    const { session, served, askNextServer } = await startPool({ serve: () => never() }, { resend });
+    const reader = served[Symbol.asyncIterator]();
+    for (const text of 'abc') await session.send(text);
+    await reader.next();
+    await served.close();
+    served.finishClose();
+    expect(await once(session, 'disconnect')).toMatchObject([{ undelivered: { length: resend ? 0 : 2 } }]);
+    expect(await reader.next()).toEqual({ done: true, value: undefined });
+    expect(await askNextServer()).toEqual({ texts: resend ? ['b', 'c'] : [] });
+  },
+);

@@ -8,7 +8,7 @@ import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Log, ServedSession, Session } from '../src/index.ts';
 import { deferred } from '../src/waiting.ts';
-import { ask, echo, ignoreStalls, newUser, startElement, startRegistrar } from './world.ts';
+import { ask, echo, ignoreStalls, newUser, startElement, startRegistrar, undeliveredBy } from './world.ts';
 import type { ElementOptions } from './world.ts';
 
 const cookies = { keys: new Map([[1, Buffer.alloc(32, 7)]]), sealingKeyId: 1 };
@@ -128,7 +128,7 @@ describe('a rejected close with resend', () => {
     element.on('session', (next) => next.reject());
     served.reject();
     void session.send('a');
-    expect((await session.close()).undelivered).toHaveLength(1);
+    expect((await undeliveredBy(session.close())).texts).toEqual(['a']);
   });
 });
 

@@ -52,7 +52,6 @@ test.each(['TCP', 'SCTP'])(
         poolHandle: poolHandle('TestPool'),
         selector,
         connectElement: (remote, handler) => network.transport.connect(remote, handler),
-        resend: true,
         maxDeliveryAttempts: 3,
       },
       {
@@ -72,7 +71,7 @@ test.each(['TCP', 'SCTP'])(
     await until(() => failovers.length >= 3);
     session.abort();
     failovers.length = 3; // without the message it goes on looking for an element
-    expect(failovers.map(({ undelivered }) => undelivered)).toEqual([[poison], [poison], [poison]]);
+    expect(failovers.map(({ undelivered }) => undelivered)).toEqual([[], [], [poison]]);
     expect(failovers.map(({ notResent }) => notResent)).toEqual([[], [], [poison]]);
   },
 );

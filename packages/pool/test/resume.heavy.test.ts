@@ -1,6 +1,6 @@
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import type { ServedSession, SessionClosed } from '../src/index.ts';
+import type { Log, ServedSession, SessionClosed } from '../src/index.ts';
 import { NodeHost } from '../src/network/node-host.ts';
 import { deferred, never } from '../src/waiting.ts';
 import { keysOf, startCommitPool } from './commit-pool.ts';
@@ -192,8 +192,8 @@ describe('the cause that is reported', () => {
     await ask(session, 'a');
     await addServer({ cookies: keysOf(2) });
     await element.deregister();
-    await expect(ask(session, 'b')).rejects.toThrow(/\[no-element\].*refused the session's state/);
-    expect(warnings.get('state refused')).toMatch(/deadlineMs/);
+    await expect(ask(session, 'b')).rejects.toThrow(/\[state-refused\].*refused the session's state/);
+    expect(warnings.get('state refused')).toMatch(/for up to 1000 ms/);
     expect(warnings.get('state cookie refused')).toMatch(/unknown-key.*same state keys/);
   });
 
@@ -318,11 +318,12 @@ test('a token keeps its new key while a server with wrong keys refuses the sessi
   await until(() => session.save() !== oldToken);
   const tokens = new Set([session.save()]);
   let refusals = 0;
-  const serve = (): void => {
+  const log: Log = (_level, event) => {
+    if (event !== 'state cookie refused') return;
     tokens.add(session.save());
     refusals++;
   };
-  await addServer({ cookies: keysOf(3), serve });
+  await addServer({ cookies: keysOf(3), log });
   await newer.abort();
   await until(() => refusals >= 5);
   expect(tokens.size).toBe(1);

@@ -1,7 +1,7 @@
 // A message for a stream that the SCTP association lacks must affect no other message.
 import { until } from '@rserpool/testkit/until';
 import { expect, test } from 'vitest';
-import { ask, newUser, startElement, startRegistrar } from './world.ts';
+import { ask, newUser, startElement, startRegistrar, undeliveredBy } from './world.ts';
 
 const sctp = { transport: 'sctp-udp' } as const;
 const missingStream = { streamId: 256 };
@@ -44,8 +44,8 @@ test('a message that was queued during a failover is reported as undelivered', a
   await Promise.all([session.send('x', missingStream), session.send('a')]);
   await until(() => expect(received).toEqual(['a']));
   expect(warnings).toContain('messages not delivered');
-  const { undelivered } = await session.close();
-  expect(undelivered.map(({ data }) => Buffer.from(data).toString())).toEqual(['x']);
+  const error = await undeliveredBy(session.close());
+  expect([error.texts, error.message]).toEqual([['x'], expect.stringContaining("check their 'streamId'")]);
 });
 
 test('such messages are kept only up to the queue limit, and each is logged', async () => {
@@ -56,6 +56,5 @@ test('such messages are kept only up to the queue limit, and each is logged', as
     await ask(session, 'a');
   }
   expect(warnings.filter((event) => event === 'messages not delivered')).toHaveLength(3);
-  const { undelivered } = await session.close();
-  expect(undelivered.map(({ data }) => Buffer.from(data).toString())).toEqual(['x', 'y']);
+  expect(await undeliveredBy(session.close())).toMatchObject({ texts: ['x', 'y'], lostCount: 1 });
 });

@@ -1,5 +1,5 @@
-import { onTestFinished, vi } from 'vitest';
-import { PoolElement, PoolUser, Registrar } from '../src/index.ts';
+import { expect, onTestFinished, vi } from 'vitest';
+import { PoolElement, PoolUser, Registrar, RSerPoolError } from '../src/index.ts';
 import type {
   PoolElementOptions,
   PoolUserOptions,
@@ -53,14 +53,35 @@ export async function startElement(
   return element;
 }
 
+/** For a close that only cleans up, in a test that may end in the middle of a session. */
+function ignoreUndelivered(error: unknown): void {
+  if (!(error instanceof RSerPoolError) || error.code !== 'undelivered') throw error;
+}
+
 export function newUser(registrars: readonly Registrar[], options: PoolUserOptions = {}): PoolUser {
   const user = new PoolUser({
     registrars: registrars.map(({ asapAddress }) => asapAddress),
     ...quickClient,
     ...options,
   });
-  onTestFinished(() => user.close());
+  onTestFinished(() => user.close().catch(ignoreUndelivered));
   return user;
+}
+
+/** What the error of a close says, which must reject with `undelivered`. */
+export async function undeliveredBy(
+  closed: Promise<unknown>,
+): Promise<Pick<RSerPoolError, 'message' | 'undelivered' | 'lostCount'> & { texts: string[] }> {
+  await expect(closed).rejects.toMatchObject({ code: 'undelivered' });
+  const { message, undelivered, lostCount } = (await closed.catch(
+    (thrown: unknown) => thrown,
+  )) as RSerPoolError;
+  return {
+    message,
+    undelivered,
+    lostCount,
+    texts: undelivered.map(({ data }) => Buffer.from(data).toString()),
+  };
 }
 
 /** Sends everything back with a mark. */

@@ -136,6 +136,7 @@ class RequestSession implements SessionHandler, PoolLink {
           return sessions.connect(user.machine, remote, handler);
         },
         connectTimeoutMs: scenario.requestTimeoutMs,
+        resend: false, // the job repeats its request itself
         usesNotices: false, // the papers model the RFCs' messages
         ...(this.#forgetful === undefined
           ? {}

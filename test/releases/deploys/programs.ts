@@ -41,6 +41,11 @@ function closeOnDrain({ server, session }: Parties): Promise<void> {
   return server.drain(drainMs);
 }
 
+/** A program is judged by its effects, so it goes on after a close that reports a loss. */
+export function ignoreUndelivered(error: unknown): void {
+  if ((error as { code?: unknown }).code !== 'undelivered') throw error;
+}
+
 export const endings = {
   drain: { run: ({ server }) => server.drain(drainMs) },
   'drain-and-exit': { run: ({ server, exit }) => server.drain(drainMs).then(exit) },
@@ -62,7 +67,7 @@ export const endings = {
     },
   },
   'client-leaves': { run: ({ client }) => client.failover() },
-  'client-closes': { run: ({ client }) => client.close() },
+  'client-closes': { run: ({ client }) => client.close().catch(ignoreUndelivered) },
 } satisfies Record<string, Ending>;
 
 /**

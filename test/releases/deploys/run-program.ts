@@ -3,7 +3,7 @@ import { until } from '@rserpool/testkit/until';
 import type * as rserpool from 'rserpool';
 import type { PoolElement, ServedSession, Session } from 'rserpool';
 import { Database } from './database.ts';
-import { clients, endings } from './programs.ts';
+import { clients, endings, ignoreUndelivered } from './programs.ts';
 import type { ClientKind, Ending, Program } from './programs.ts';
 import { rowCount, servers } from './servers.ts';
 import type { ServerContext } from './servers.ts';
@@ -52,7 +52,7 @@ export async function runProgram(program: Program, setting: Setting): Promise<st
   try {
     return await run.play(client, first);
   } finally {
-    await Promise.all([user.close(), first.abort(), second.abort()]);
+    await Promise.all([user.close().catch(ignoreUndelivered), first.abort(), second.abort()]);
   }
 }
 
@@ -95,7 +95,7 @@ class ProgramRun {
       });
     await Promise.all([this.#sendRows(client), this.#endFirstSession(client, server)]);
     const state = this.#program.ending === 'client-closes' ? [] : await this.#askForState(client);
-    await client.close();
+    await client.close().catch(ignoreUndelivered);
     const running = this.#served.slice(this.#database.process === 'exited' ? 1 : 0);
     await until(() => running.every((context) => this.#returned.has(context)));
     return this.#faults(rowsUpTo(sendsLate ? rowCount + 1 : rowCount), state);

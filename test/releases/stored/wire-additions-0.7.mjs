@@ -9,7 +9,6 @@ import { BroadcastSocket } from '@rserpool/transport';
 import * as wire from '@rserpool/wire';
 import { readResume, resumeText } from './node_modules/@rserpool/rpc-engine/dist/server/resume.js';
 import { AnswerParts } from './node_modules/@rserpool/pool-engine/dist/pool-user/whole-lists.js';
-import { ElementLink } from './node_modules/@rserpool/pool-engine/dist/session/plain/element-link.js';
 import { openBeacon } from './node_modules/@rserpool/sara/dist/recovery/address-beacon.js';
 import { AddressProbe, answerProbes } from './node_modules/@rserpool/sara/dist/recovery/address-probe.js';
 import { partnerMessages } from './node_modules/@rserpool/sara/dist/recovery/partner-messages.js';
@@ -39,13 +38,11 @@ function commitNotice(sample) {
   return { written, read: (hex) => read(hex).message.causes.map(wire.commitNoticeOfCause) };
 }
 
-/** What a client tells a closing server if it would discard the unread messages, and then gets a listener for them. */
+/** What a client of 0.7 or 0.8 tells a closing server if it would discard the unread messages, and then gets a listener for them. */
 function withdrawnClosingAck() {
-  const written = [];
-  const control = { send: (message) => written.push(asap(message).written) };
-  const link = new ElementLink({ association: { remote: { protocol: 'tcp' } } }, control, 0, {});
-  link.onReceipt({ type: 'receipt', status: 'closing', readCounts: new Map() }, () => true);
-  link.reclaimUnread();
+  const written = [{ type: 'closing-ack', discardsUnread: true }, { type: 'closing-ack' }].map(
+    (ack) => notice(ack).written,
+  );
   const { read } = notice({ type: 'closing-ack' });
   return { written, read: (stored) => stored.flatMap(read) };
 }

@@ -43,11 +43,11 @@ export const terminalCommand = defineCommand({
     const policies = await loadPolicies(settings);
     const user = new PoolUser({ log, policies, ...withSctpByDefault(clientOptions(settings, 'connects')) });
     const reporter = reportUserStatus(user, PayloadProtocol.unspecified, settings, log);
+    let session: Session | undefined;
     try {
-      const session = await user.openSession(settings.pool, {
+      session = await user.openSession(settings.pool, {
         commits: false,
         ...patience(settings),
-        resend: true,
         signal,
       });
       const conversation = { session, sent: 0, received: 0, lastAtMs: performance.now() };
@@ -59,6 +59,7 @@ export const terminalCommand = defineCommand({
       await receiving;
       return ExitCode.ok;
     } catch (error) {
+      session?.abort(); // otherwise the client's close would replace this error with its own
       if (output.closed.aborted) return ExitCode.ok; // `| head` has what it wanted
       throw error;
     } finally {

@@ -80,7 +80,7 @@ export class ElementSession {
       this.reason ??= reason;
       session.abort();
     });
-    session.warnsOfDoubt = false;
+    session.ignoreLosses();
     session.awaitReply(true);
     this.#countSilence();
   }
@@ -95,7 +95,7 @@ export class ElementSession {
     const { pool, signal } = options;
     const session = await user.newSession(
       pool,
-      { commits: false, silenceTimeoutMs: maxKeepMs, deadlineMs, signal },
+      { commits: false, resend: false, silenceTimeoutMs: maxKeepMs, deadlineMs, signal },
       { first: element },
     );
     return new ElementSession(session, element, run, options);

@@ -66,10 +66,6 @@ class FractalSession implements ServedSessionHandler {
     this.#begin(FractalWork.resume(state, this.#context.host.nowMs()));
   }
 
-  onStateRefused(): void {
-    // Without a state, the user asks again.
-  }
-
   onMessage({ data }: Message): void {
     const decoded = decodeFractal(data);
     if (!decoded.ok || decoded.message.type !== 'parameter') return;

@@ -6,7 +6,12 @@ import type { UserProcess } from '@rserpool/virtual-network';
 
 export const fractalPool = 'FractalGeneratorPool';
 /** How soon a session leaves an element that hangs. */
-const sessionOptions = { silenceTimeoutMs: 1_200, connectTimeoutMs: 800, avoidFailedElementMs: 4_000 };
+const sessionOptions = {
+  resend: false,
+  silenceTimeoutMs: 1_200,
+  connectTimeoutMs: 800,
+  avoidFailedElementMs: 4_000,
+};
 
 /** What a tile tells: parts come, and another element continues after a pause, as the user feels it. */
 export interface TileEvents {

@@ -21,11 +21,8 @@ export interface ServedSessionHandler {
    * @param parts if `sendParts` has sent the state, which is then the private part
    */
   onState(state: Uint8Array, origin: CookieOrigin | undefined, change?: Uint8Array, parts?: StateParts): void;
-  /**
-   * The session began at another element, but its state cannot be trusted. It starts again here or is being rejected,
-   * see `refusedCookie`.
-   */
-  onStateRefused(reason: StateRefusal): void;
+  /** The session began at another element, but its state cannot be trusted. The session is already rejected, so no message follows. */
+  onStateRefused?(reason: StateRefusal): void;
   /** The seal has thrown while it opened a cookie, and the session was aborted. Default: the exception propagates. */
   onSealFailed?(thrown: unknown): void;
   /** An application message; ASAP's messages are handled internally. */

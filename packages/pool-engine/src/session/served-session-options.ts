@@ -12,8 +12,6 @@ export interface ServedSessionOptions {
   readonly seal: CookieSeal;
   /** Message format for users whose own is not known yet. Default 'rfc'. */
   readonly profile?: Profile;
-  /** What to do if the user's cookie is refused. Default 'start-without-state'. */
-  readonly refusedCookie?: 'start-without-state' | 'reject';
   /** Shared by all sessions of the element; refuses cookies that are older than the last one. Default: none. */
   readonly history?: CookieHistory;
   /** With commits: tells users that they can resume from any earlier cookie, so do not set `history` too. Default: false. */
@@ -39,7 +37,6 @@ export interface ServedSessionOptions {
 export const servedSessionDefaults = {
   elementId: 0,
   profile: 'rfc',
-  refusedCookie: 'start-without-state',
   maxCookieBytes,
   maxControlMessagesPerSecond: 100,
   closeTimeoutMs: 5_000,

@@ -26,16 +26,16 @@ export interface FailoverStarted {
   /** Why it was left. */
   readonly reason: FailoverReason;
   /**
-   * Messages that the server has not read before it closed or rejected the session, oldest first. If it has died or aborted, these are
-   * only the unacknowledged messages, since it may have acted on the others. With the option `resend` they are sent to the next server
-   * automatically. Requests are not listed, since they are always sent again.
+   * Messages that the server has not taken and that the session does not send again, oldest first. By default, these are only those of
+   * `notResent`. With `resend: false`, they are all that the server has not read before it closed or rejected the session; if it has died
+   * or aborted, only the unacknowledged ones, since it may have acted on the others. Requests are not listed, since they are always sent again.
    */
   readonly undelivered: readonly Message[];
   /** The number of further undelivered messages, which the session no longer has and cannot resend. Absent if there are none. */
   readonly lostCount?: number;
   /**
-   * With `resend`: those undelivered messages that are given up, because `maxDeliveryAttempts` elements in a row have failed
-   * before they acknowledged them.
+   * Those undelivered messages that are given up, because `maxDeliveryAttempts` elements in a row have failed before they acknowledged
+   * them. The end of the session reports them again. Empty with `resend: false`.
    */
   readonly notResent: readonly Message[];
 }
@@ -56,6 +56,8 @@ export type SessionEnd =
   | 'closed'
   /** `abort` was called. */
   | 'aborted'
+  /** An element has refused the session's state, and no other has accepted it in time. */
+  | 'state-refused'
   /** No element was found before the deadline: the reason of the last attempt. */
   | SelectionFailure;
 
@@ -72,7 +74,10 @@ export interface PositionedMessage extends Message {
 export interface SessionClosed {
   /** Why it ended. */
   readonly code: SessionEnd;
-  /** Messages that were accepted for sending but not delivered, as far as the session knows; oldest first. */
+  /**
+   * Messages that were accepted for sending but not delivered, as far as the session knows; oldest first. With `resend: false`, those that
+   * a failover has listed are left out.
+   */
   readonly undelivered: readonly PositionedMessage[];
   /** The number of further undelivered messages, which the session no longer has. Absent if there are none. */
   readonly lostCount?: number;
@@ -96,8 +101,6 @@ export interface SessionHandler {
   onWritable(): void;
   /** The connection has ended, but the failover waits behind messages until the application resumes. */
   onEndPending?(): void;
-  /** Whether nobody would resend the undelivered messages of a failover. This can be asked inside `send`. Default: false. */
-  discardsUndelivered?(): boolean;
   /** An element has failed with this many messages that it had acknowledged, but not confirmed as read. They are not resent. */
   onMessagesInDoubt?(count: number, reason: FailoverReason): void;
   /** The element serves only sessions with commits, so it rejects this one. */

@@ -36,6 +36,11 @@ export function isRejection({ causes }: AsapError): boolean {
   );
 }
 
+/** Whether an element that was sent a cookie rejects the session because of that. */
+export function isStateRefusal({ causes }: AsapError): boolean {
+  return causes.some(({ code }) => code === CauseCode.securityRejection);
+}
+
 /** Whether a user has reached an element that it wants, and not one of another pool that has taken over the address. */
 export function isWantedElement(hello: SessionHello, welcome: SessionWelcome): boolean {
   const isRecommended = hello.elementId !== 0 && hello.elementId === welcome.elementId;

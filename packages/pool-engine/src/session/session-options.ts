@@ -19,7 +19,10 @@ export interface SessionEngineOptions {
    * Default: `{ min: 250, max: 10_000 }`.
    */
   readonly retryDelayMs?: { readonly min: number; readonly max: number };
-  /** The session ends after this time without a working server. Default: Infinity, so a session waits until its pool has a server again. */
+  /**
+   * The session ends after this time without a working server. Default: Infinity, so a session waits until its pool has a server again;
+   * but once a server has refused its state, 15,000.
+   */
   readonly deadlineMs?: number;
   /** The application waits this long for the first server, and then calls {@link SessionEngine.useBackup}. Default: Infinity. */
   readonly openTimeoutMs?: number;
@@ -52,7 +55,8 @@ export interface SessionEngineOptions {
   readonly maxCookieBytes?: number;
   /**
    * After a failover, sends the next server the messages that were not delivered to the last one (ASAP_SEND_FAILOVER of RFC 5352
-   * section 6.5.5). Requests, and all uncommitted messages with `commits`, are sent again in any case. Default: false.
+   * section 6.5.5). Turn it off if your program sends them again itself, or must not; the event 'disconnect' then lists them. Requests, and all
+   * uncommitted messages with `commits`, are sent again in any case. Default: true.
    */
   readonly resend?: boolean;
   /**
@@ -78,7 +82,7 @@ export const sessionDefaults = {
   maxQueuedBytes: 1_048_576,
   maxMessageBytes: 1_048_576,
   maxCookieBytes,
-  resend: false,
+  resend: true,
   maxDeliveryAttempts: 5,
   usesNotices: true,
 } as const;

@@ -132,7 +132,7 @@ describe('a saved session', () => {
     world.clock.runFor(1_000);
     expect(user.events).toEqual(['open 3', 'cookie 74']);
     expect(servers.map(({ received }) => received)).toEqual([[], [], ['b']]);
-    expect([stateIn(session.saved), session.position, session.isSavedStateRefused]).toEqual(['ab', 2, false]);
+    expect([stateIn(session.saved), session.position, session.isStateRefused]).toEqual(['ab', 2, false]);
     expect(world.reports).toEqual([]);
   });
 
@@ -142,7 +142,11 @@ describe('a saved session', () => {
     startServer(world, 2, { resumable: false });
     const { session, user } = open(world, { saved: { cookie: cookieOf('a'), position: 1 } });
     world.clock.runFor(60_000);
-    expect([user.events, session.isSavedStateRefused, refusalsIn(world)]).toEqual([[], true, 1]);
+    expect([user.events, session.isStateRefused, refusalsIn(world)]).toEqual([
+      ['ended: state-refused'],
+      true,
+      1,
+    ]);
   });
 
   it('needs a resumable server also without a state', () => {
@@ -297,11 +301,7 @@ describe('the cause that a session names', () => {
     world.clock.runFor(100);
     world.kill(1);
     world.clock.runFor(60_000);
-    expect([session.state.phase, refusalsIn(world), session.isSavedStateRefused]).toEqual([
-      'closed',
-      1,
-      false,
-    ]);
+    expect([session.state.phase, refusalsIn(world), session.isStateRefused]).toEqual(['closed', 1, true]);
     expect(session.departureProblem).toMatch(/refused the session's state/);
   });
 

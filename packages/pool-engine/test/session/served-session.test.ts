@@ -144,13 +144,20 @@ describe('a cookie that cannot be trusted', () => {
     ['of a later version', 'unknown-version', cookie.with(1, 9)],
   ] as const;
 
-  it.each(cases)('because it is %s, is refused and the session starts anew', (_what, reason, refused) => {
-    const { world, user, served, received } = serveBareUser({ seal, maxCookieBytes: 1_000, service: echo });
+  it.each(cases)('because it is %s, is refused and the session is rejected', (_what, reason, refused) => {
+    const { world, user, served, received, down } = serveBareUser({
+      seal,
+      maxCookieBytes: 1_000,
+      service: echo,
+    });
     user.send(echoOf(refused));
     user.send(message('a'));
-    world.clock.runFor(20);
-    expect(served.events).toEqual([`refused: ${reason}`, 'message a']);
-    expect(received.map(shown)).toEqual(['re a']);
+    world.clock.runFor(50);
+    expect(served.events).toEqual([`refused: ${reason}`, 'down: closed']);
+    expect(received.map(shown)).toEqual([
+      { type: 'error', causes: [{ code: CauseCode.securityRejection, data: new Uint8Array(0) }] },
+    ]);
+    expect(down).toEqual(['closed']);
     expect(served.session.order.sequence).toBe(0);
   });
 
@@ -159,27 +166,15 @@ describe('a cookie that cannot be trusted', () => {
     const { world, user, served } = serveBareUser({ seal: nowSeal });
     user.send(echoOf(cookie));
     world.clock.runFor(20);
-    expect(served.events).toEqual(['refused: expired']);
-  });
-
-  it('rejects the session where the element wants that', () => {
-    const { world, user, served, received, down } = serveBareUser({ seal, refusedCookie: 'reject' });
-    user.send(echoOf(textBytes('unsigned')));
-    user.send(message('a'));
-    world.clock.runFor(50);
-    expect(served.events).toEqual(['refused: malformed', 'down: closed']);
-    expect(received.map(shown)).toEqual([
-      { type: 'error', causes: [{ code: CauseCode.securityRejection, data: new Uint8Array(0) }] },
-    ]);
-    expect(down).toEqual(['closed']);
+    expect(served.events).toEqual(['refused: expired', 'down: closed']);
   });
 
   it('sends the user on to an element that takes it', () => {
     const world = new SessionWorld();
     world.startElement(1, { seal, service: remembering });
-    world.startElement(2, { seal: testSeal('not rotated yet'), refusedCookie: 'reject' });
+    world.startElement(2, { seal: testSeal('not rotated yet') });
     const third = world.startElement(3, { seal, service: echo });
-    const { session, user } = world.openSession({ resend: true });
+    const { session, user } = world.openSession();
     session.send(message('a'));
     world.clock.runFor(50);
     world.kill(1);
@@ -187,7 +182,7 @@ describe('a cookie that cannot be trusted', () => {
     world.clock.runFor(100);
     expect(user.events.slice(-4)).toEqual([
       'resumed at 2 with cookie',
-      'left 2: rejected [b]',
+      'left 2: rejected',
       'resumed at 3 with cookie',
       'message re b',
     ]);
@@ -200,7 +195,7 @@ describe('a cookie that cannot be trusted', () => {
     user.send(message('a'));
     user.send(echoOf(textBytes('state')));
     world.clock.runFor(20);
-    expect(served.events).toEqual(['message a', 'refused: late']);
+    expect(served.events).toEqual(['message a', 'refused: late', 'down: closed']);
   });
 
   it('is ignored when it is a second one', () => {

@@ -126,11 +126,7 @@ describe('closing a session', () => {
     session.send(message('queued'));
     session.close();
     world.clock.runFor(50);
-    expect(user.events).toEqual([
-      'open 1',
-      'left 1: lost [undelivered]',
-      'ended: closed [undelivered, queued]',
-    ]);
+    expect(user.events).toEqual(['open 1', 'left 1: lost', 'ended: closed [undelivered, queued]']);
     world.startElement(1);
     world.clock.runUntilIdle();
     expect(user.events).toHaveLength(3);

@@ -199,7 +199,7 @@ describe('the state cookie (RFC 5352 section 3.8)', () => {
     session.send(message('b'));
     world.clock.runFor(50);
     expect(user.events.at(-1)).toBe('resumed at 2');
-    expect(second.received.map(shown)).toEqual([]);
+    expect(second.received.map(shown)).toEqual(['b']);
   });
 });
 

@@ -8,7 +8,7 @@ import { SessionWorld } from './support/session-world.ts';
 function poison(count: number, options: Partial<SessionEngineOptions> = {}) {
   const world = new SessionWorld();
   for (let elementId = 1; elementId <= count; elementId++) world.startElement(elementId);
-  const { session, user } = world.openSession({ resend: true, ...options });
+  const { session, user } = world.openSession(options);
   const notResent: string[][] = [];
   const onFailover = user.onFailover.bind(user);
   user.onFailover = (event) => {
@@ -33,11 +33,18 @@ describe('a message that every element fails on', () => {
     killConnected();
     session.send(message('poison'));
     world.clock.runFor(1_000);
-    expect(user.events.filter((event) => event.startsWith('left'))).toEqual(
-      [1, 2, 3, 4, 5].map((elementId) => `left ${elementId}: lost [poison]`),
-    );
+    expect(user.events.filter((event) => event.startsWith('left'))).toEqual([
+      'left 1: lost',
+      'left 2: lost',
+      'left 3: lost',
+      'left 4: lost',
+      'left 5: lost [poison]',
+    ]);
     expect(notResent).toEqual([[], [], [], [], ['poison']]);
     expect(session.state).toMatchObject({ element: { elementId: 6 }, messagesQueued: 0 });
+    session.close();
+    world.clock.runFor(50);
+    expect([user.events.at(-1), session.lossCauses]).toEqual(['ended: closed [poison]', ['attempts']]);
   });
 
   it('counts for itself: what was sent later is still sent on', () => {
@@ -53,7 +60,7 @@ describe('a message that every element fails on', () => {
     };
     world.clock.runFor(1_000);
     expect(notResent).toEqual([[], ['old']]);
-    expect(user.events).toContain('left 2: lost [old, young]');
+    expect(user.events).toContain('left 2: lost [old]');
     expect(session.state).toMatchObject({ element: { elementId: 3 }, messagesSent: 4, messagesQueued: 0 });
   });
 

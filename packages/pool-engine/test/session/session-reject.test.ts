@@ -11,13 +11,7 @@ describe('reject and try another', () => {
     const { session, user } = world.openSession({ resend: true });
     session.send(message('a'));
     world.clock.runFor(100);
-    expect(user.events).toEqual([
-      'open 1',
-      'writable',
-      'left 1: rejected [a]',
-      'resumed at 2',
-      'message re a',
-    ]);
+    expect(user.events).toEqual(['open 1', 'writable', 'left 1: rejected', 'resumed at 2', 'message re a']);
     expect(element.sessions[0]?.events.filter((event) => event.startsWith('message'))).toEqual([]);
     expect(world.reports).toEqual([]);
   });
@@ -39,7 +33,7 @@ describe('reject and try another', () => {
     session.send(message('b'));
     world.clock.runFor(100);
     expect(user.events.slice(1)).toEqual([
-      'left 1: rejected [a, b]',
+      'left 1: rejected',
       'resumed at 2',
       'message re a',
       'message re b',

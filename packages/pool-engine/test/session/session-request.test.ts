@@ -58,7 +58,7 @@ describe('a request', () => {
     world.kill(2);
     session.send(message('b')); // neither is acknowledged
     world.clock.runFor(100);
-    expect(user.events).toContain('left 2: lost [b]');
+    expect(user.events).toContain(resend ? 'left 2: lost' : 'left 2: lost [b]');
     expect(elements[2]?.sessions[0]?.events).toEqual(resend ? ['message b', 'message a'] : ['message a']);
     expect(replies).toEqual([resend ? 'a -> re b' : 'a -> re a']); // why send and request do not mix
   });

@@ -90,7 +90,7 @@ describe('an element that falls silent', () => {
     session.send(message('a'));
     session.awaitReply(true);
     world.clock.runFor(1_100);
-    expect(user.events).toEqual(['open 1', 'left 1: silent [a]', 'resumed at 2', 'message re a']);
+    expect(user.events).toEqual(['open 1', 'left 1: silent', 'resumed at 2', 'message re a']);
   });
 });
 

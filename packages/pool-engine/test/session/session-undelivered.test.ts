@@ -4,11 +4,11 @@ import { control, message } from './support/messages.ts';
 import { SessionWorld } from './support/session-world.ts';
 
 describe('messages at a failover', () => {
-  it('are handed back when the element had not acknowledged them, in order', () => {
+  it('are handed back without resend when the element had not acknowledged them, in order', () => {
     const world = new SessionWorld();
     world.startElement(1);
     const element = world.startElement(2);
-    const { session, user } = world.openSession();
+    const { session, user } = world.openSession({ resend: false });
     world.clock.runFor(50);
     session.send(message('delivered'));
     world.clock.runFor(20);
@@ -21,11 +21,11 @@ describe('messages at a failover', () => {
     expect(element.sessions[0]?.events).toEqual([]);
   });
 
-  it('are sent to the next element when the application wants it', () => {
+  it('are sent to the next element by default, and so are not listed', () => {
     const world = new SessionWorld();
     world.startElement(1);
     const element = world.startElement(2);
-    const { session, user } = world.openSession({ resend: true });
+    const { session, user } = world.openSession();
     world.clock.runFor(50);
     world.kill(1);
     session.send(message('a'));
@@ -33,7 +33,7 @@ describe('messages at a failover', () => {
     world.clock.runFor(6); // the failover is under way
     session.send(message('c'));
     world.clock.runFor(50);
-    expect(user.events).toEqual(['open 1', 'left 1: lost [a, b]', 'resumed at 2', 'writable']);
+    expect(user.events).toEqual(['open 1', 'left 1: lost', 'resumed at 2', 'writable']);
     expect(element.sessions[0]?.events).toEqual(['message a', 'message b', 'message c']);
   });
 
@@ -50,10 +50,7 @@ describe('messages at a failover', () => {
       if (event === 'resumed at 2') world.kill(2);
     };
     world.clock.runFor(100);
-    expect(user.events.filter((event) => event.startsWith('left'))).toEqual([
-      'left 1: lost [a]',
-      'left 2: lost [a]',
-    ]);
+    expect(user.events.filter((event) => event.startsWith('left'))).toEqual(['left 1: lost', 'left 2: lost']);
     expect(last.sessions[0]?.events).toEqual(['message a']);
   });
 

@@ -11,12 +11,15 @@ interface Waiting {
 /** Turns an engine's "accepted", "wait" and "refused" into promises that resolve, in order, when there is room for more. */
 export class SendQueue {
   readonly #trySend: (message: Message) => SendResult;
+  readonly #onEndReported: (() => void) | undefined;
   #waiting: Waiting[] = [];
   /** Sends that `handOver` has passed to a closing engine. They settle at the end. */
   readonly #handedOver: Waiting[] = [];
   #end: RSerPoolError | undefined;
 
-  constructor(trySend: (message: Message) => SendResult) {
+  /** @param onEndReported is called whenever a send rejects with the error of `end` */
+  constructor(trySend: (message: Message) => SendResult, onEndReported?: () => void) {
+    this.#onEndReported = onEndReported;
     this.#trySend = trySend;
   }
 
@@ -26,7 +29,10 @@ export class SendQueue {
   }
 
   send(message: Message): Promise<void> {
-    if (this.#end !== undefined) return Promise.reject(this.#end);
+    if (this.#end !== undefined) {
+      this.#onEndReported?.();
+      return Promise.reject(this.#end);
+    }
     const waitFor = (left: Message | undefined): Promise<void> =>
       new Promise((resolve, reject) => this.#waiting.push({ message: left, resolve, reject }));
     if (this.#waiting.at(-1)?.message !== undefined) return waitFor(message);
@@ -89,7 +95,9 @@ export class SendQueue {
     this.#end = error;
     const failed = new Set([...undelivered, ...this.#waiting.map(({ message }) => message)]);
     for (const waiting of [...this.#handedOver.splice(0), ...this.#waiting.splice(0)]) {
-      if (waiting.message !== undefined && failed.has(waiting.message)) waiting.reject(error);
+      const hasFailed = waiting.message !== undefined && failed.has(waiting.message);
+      if (hasFailed) this.#onEndReported?.();
+      if (hasFailed) waiting.reject(error);
       else waiting.resolve();
     }
   }

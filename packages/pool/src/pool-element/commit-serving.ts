@@ -79,7 +79,6 @@ export class CommitServing implements ServingMode {
       },
       onStateRefused: (reason) => {
         this.#endLoop('closed-by-server');
-        this.#begin();
         session.restored.onRefused(reason);
       },
       onSealFailed: (thrown) => this.#fail(thrown, 'cookies threw'),

@@ -30,7 +30,6 @@ type Phase =
 
 interface Application {
   readonly warnsOfUnread: boolean;
-  listenerCount(name: 'end'): number;
 }
 
 /** Serves a session without commits, in which the progress of the loop decides which messages count as processed. @internal */
@@ -90,10 +89,7 @@ export class PlainServing implements ServingMode {
     const phase = this.#phase;
     if (!this.#session.over.signal.aborted && phase.name !== 'ended') this.#lastSend = 'since-last-read';
     if (phase.name !== 'ending') return this.#sending.send(message);
-    if (this.#application.listenerCount('end') === 0) {
-      if (phase.reason !== 'closed') return this.#sending.send(message);
-      this.#session.log.replyAfterClose();
-    }
+    if (phase.reason === 'closed') this.#session.log.replyAfterClose();
     phase.lateSends.add(message);
     return Promise.resolve();
   }
@@ -208,7 +204,7 @@ export class PlainServing implements ServingMode {
       },
       onSealFailed: (thrown) => this.#fail(thrown, 'cookies threw'),
       onStateRefused: (reason) => {
-        this.#layer?.onStateRefused(reason);
+        this.#dropUnread();
         this.#session.restored.onRefused(reason);
       },
       onMessage: (message) => {

@@ -124,7 +124,7 @@ export interface PoolElementOptions
    * Called for each new session. If the function throws or rejects, the error is logged, the session is aborted, and its client continues
    * at another server. Default: none, which is allowed only with `service`.
    */
-  readonly serve?: ((session: ServedSession) => void | Promise<void>) | undefined;
+  readonly serve?: ((session: ServedSession) => unknown) | undefined;
   /**
    * The function `serve` confirms each message with `session.commit`, so that a session's state includes every message once, through any
    * failover. False is the session of RFC 5352 and RSPLIB, in which a failover can lose or repeat messages; its clients need
@@ -302,7 +302,7 @@ export function checkCommitsAreStated({ serve, commits }: PoolElementOptions): v
   if (serve === undefined || commits !== undefined) return;
   throw new RSerPoolError(
     ErrorCode.invalidArgument,
-    "commits: a server with 'serve' must set this option. Set 'commits: true' if 'serve' passes each message to session.commit, so that no failover loses or repeats one. Otherwise set 'commits: false', here and in the clients' openSession",
+    "commits: a server with 'serve' must set this option. Set 'commits: true' if 'serve' passes each message to session.commit, so that no failover loses or repeats one. Otherwise set 'commits: false', here and in the clients' openSession; a client that repeats messages itself also needs 'resend: false'",
   );
 }
 

@@ -27,7 +27,7 @@ export interface ServedSessionClosed {
 export interface ServedSessionEvents {
   /** The session comes from another element, which saved this state. Emitted before any message, but an async listener is not awaited; see also `state` and `stateParts`. */
   state: [state: Uint8Array, origin: CookieOrigin | undefined];
-  /** The user presented a state cookie that cannot be trusted. */
+  /** Without commits: the client's state cannot be trusted, so the session has been rejected. With commits, `serve` is not called then. */
   'state-refused': [reason: StateRefusal];
   /** The element is shutting down: close the session, or finish soon. A long job should save a last checkpoint. */
   drain: [];

@@ -295,8 +295,7 @@ export class ServedSession
 
   /**
    * Rejects the session; call it before you process a message. The client moves to another server, without reporting this one as failed.
-   * It resends an unanswered request there. It resends messages of `send` only with its option `resend`, and otherwise reports them as
-   * undelivered. If the client has already closed the session, its messages are lost, which this server logs.
+   * It resends its messages and requests there. If the client has already closed the session, its messages are lost, which this server logs.
    */
   reject(): void {
     this.#mode.reject();
@@ -308,13 +307,7 @@ export class ServedSession
    * rejects.
    *
    * With `commits`, the loop ends after its current message, and commits count until `serve` returns.
-   * @typeParam Result is inferred, so that a function that returns `void` can return this call
    */
-  // oxlint-disable-next-line typescript/no-invalid-void-type, typescript/no-unnecessary-type-parameters -- the result must fit where `void` is expected
-  close<Result = Promise<ServedSessionClosed & void>>(): Result;
-  /** @hidden Both signatures are generic, so that a test double without a result still matches. */
-  // oxlint-disable-next-line typescript/no-invalid-void-type, typescript/no-unnecessary-type-parameters -- as above
-  close<Result extends void>(): Result;
   close(): Promise<ServedSessionClosed> {
     return this.#mode.close();
   }

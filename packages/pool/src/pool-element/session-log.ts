@@ -92,7 +92,7 @@ export class SessionLog {
     if (serversWithLateReplies.has(this.#settings)) return;
     serversWithLateReplies.add(this.#settings);
     const text =
-      "a message was sent after the client had closed, and is dropped; if that matters, check session.endReason before you send, or listen for 'end', which lists such messages";
+      "a message was sent after the client had closed, and is dropped; if that matters, check session.endReason before you send. The event 'end' lists such messages";
     this.write('warn', 'reply after close', text);
   }
 

@@ -36,6 +36,7 @@ import { abortedError, deferred, noRegistrar, obstacleError, waitFor, timeoutMsB
 import type { Obstacle } from '../waiting.ts';
 import { awaitResolution } from './await-resolution.ts';
 import { ElementAttempts } from './element-attempts.ts';
+import { UnreportedLosses } from './loss-reports.ts';
 import { Network } from '../network/network.ts';
 import { fromWirePolicy, withPolicy } from '../options/policy.ts';
 import { watchPool } from './pool-watch.ts';
@@ -156,6 +157,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
   readonly #options: Given<PoolUserOptions>;
   readonly #selector: LabelSelector | undefined;
   readonly #sessions = new Set<Session>();
+  readonly #losses = new UnreportedLosses();
   /** The async context of its listeners and sockets, whichever request uses it first. */
   readonly #context = AsyncContext.capture();
   #started: Promise<Started> | undefined;
@@ -170,7 +172,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
     this.#options = withClientEnvironment(checkOptions('PoolUser', options, poolUserChecks), userVariables);
     this.#selector = selectorOf(this.#options.requireLabels, this.#options.preferLabels);
     chooseTransport(this.#options);
-    const unsubscribe = onAbort(this.#options.signal, () => void this.close());
+    const unsubscribe = onAbort(this.#options.signal, () => void this.#release());
     onAbort(this.#closing.signal, unsubscribe);
   }
 
@@ -349,6 +351,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
       },
       elements,
       signal,
+      this.#losses,
     );
     this.#sessions.add(session);
     session.onClose = () => this.#sessions.delete(session);
@@ -411,19 +414,28 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
     return (await this.#started)?.engine.state;
   }
 
-  /** Closes all sessions as {@link Session.close} does, and then the connection to the registrar. Undelivered messages are logged. */
+  /**
+   * Closes all sessions as {@link Session.close} does, and then the connection to the registrar. It releases everything even if it rejects.
+   * @throws `RSerPoolError` with the code `undelivered` if sessions have not delivered messages, and no error has reported that yet. That
+   * includes sessions that have failed earlier and were never closed.
+   */
   async close(): Promise<void> {
+    await this.#release();
+    this.#losses.report();
+  }
+
+  /** `await using` closes it, and throws what {@link close} throws. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #release(): Promise<void> {
     this.#closing.abort();
-    await Promise.all([...this.#sessions].map((session) => session.close()));
+    await Promise.all([...this.#sessions].map((session) => session.closeWithoutReport()));
     const started = await this.#started?.catch(() => undefined); // the caller that started it has already got the error
     started?.engine.stop();
     started?.network.security.close();
     this.#group?.close();
-  }
-
-  /** `await using` closes it. */
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.close();
   }
 
   async #ask(

@@ -1,4 +1,5 @@
 import type { SessionClosed } from '@rserpool/pool-engine';
+import type { LossCause } from '@rserpool/pool-engine/internal';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { obstacleError } from '../waiting.ts';
 import type { Obstacle } from '../waiting.ts';
@@ -10,7 +11,7 @@ export const uncommittedRequestText =
   "has not committed the request. If it is slow, raise 'timeoutMs'. Otherwise check that 'serve' answers with session.commit(message, { reply }) without waiting for a full batch, and that this client reads the replies to 'send'";
 
 export const rejectionText =
-  "servers have rejected the session, because they are full or do not accept its state, which may have expired or need another state key; if they serve RPC, use 'connect' instead of 'openSession'";
+  "servers have rejected the session, because they are full or draining, or 'serve' has called session.reject; if they serve RPC, use 'connect' instead of 'openSession'";
 
 /** The search says this if it knows nothing better, for example because the session avoids all servers after they have sent it away. */
 export const noUsableServerText = "the pool has no usable server; check its servers with 'rserpool dump'";
@@ -22,16 +23,22 @@ export const abortedSessionText =
 export const lostSessionText =
   "the pool has no usable server since the connection to the last one was lost; if that one is still running, check its log for whether 'serve' has thrown";
 
-/** @param commitError why a session with commits has ended */
-export function undeliveredText(
-  { code, undelivered }: SessionClosed,
-  commitError: Error | undefined,
-): string {
-  const listed = `${undelivered.length} of its messages; the 'close' event lists them in 'undelivered'`;
-  return commitError === undefined
-    ? `the session ended (${code}) before a server had accepted ${listed}`
-    : `the session ended before a server had committed ${listed}. Cause: ${commitError.message}`;
-}
+/** Why a session without commits has not delivered messages, if it had a server for them. */
+export const lossTexts: Readonly<Record<Exclude<LossCause, 'no-element'>, string>> = {
+  attempts:
+    "'maxDeliveryAttempts' servers in a row have failed before they took the messages, so they were not sent again; check the servers' logs",
+  'not-kept':
+    "a server has left more messages unread than the session had kept; to keep more, raise 'maxQueuedMessages' and 'maxQueuedBytes'",
+  unsendable: "the connection cannot carry the messages; check their 'streamId' and their size",
+  requested:
+    "the server has taken no message for 'timing.closeTimeoutMs', or the session was leaving it; if the server is only slow, raise that option",
+  closed: 'the server has closed the session before it had read all messages',
+  rejected: 'the server has rejected the session',
+  aborted: abortedSessionText,
+  lost: 'the connection to the server was lost',
+  silent: "the server has sent nothing for 'silenceTimeoutMs'",
+  misbehaved: 'the server has broken the protocol',
+};
 
 export function requestGivenUp(what: string): RSerPoolError {
   const text = `${what}: every server failed on the request, so it is not retried again (maxDeliveryAttempts); check the servers' logs. Lost connections and 'silenceTimeoutMs' count as failures too`;

@@ -78,7 +78,7 @@ export interface SessionOptions extends OrUndefined<
    * Default: false, so that a 'disconnect' listener can send or close before the next server gets anything.
    */
   readonly orderFailoverEvents?: boolean | undefined;
-  /** Gives up opening the session, or aborts the session once it is open. Default: none. */
+  /** Gives up opening the session, or aborts the session once it is open; `close()` then reports the undelivered messages. Default: none. */
   readonly signal?: AbortSignal | undefined;
 }
 

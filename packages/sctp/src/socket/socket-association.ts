@@ -282,10 +282,9 @@ export class SocketAssociation
       this.#closeTimer ??= setTimeout(() => this.#fail({ text }), closeTimeoutMs);
   }
 
-  /** Only a loop that can finish its work, or a listener that has yet to stop the sender, is a reason not to reject. */
+  /** Only a loop that finishes the messages of a peer that has closed is a reason not to reject. */
   #acceptsLateSends({ reason }: AssociationEnd): boolean {
-    const hasListener = this.listenerCount('end') + this.listenerCount('peer-shutdown') > 0;
-    return hasListener || (reason === 'closed' && this.#inbox.isReading);
+    return reason === 'closed' && this.#inbox.isReading;
   }
 
   async #sendLate(message: OutgoingMessage): Promise<void> {

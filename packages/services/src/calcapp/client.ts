@@ -69,6 +69,7 @@ async function calculate(host: Host, job: QueuedJob, options: CalcAppUserOptions
   // An unknown pool is a mistake at the first job. Later it means that all elements are restarting.
   const session = await user.openSession(pool, {
     commits: false,
+    resend: false,
     timeoutMs: deadlineMs,
     waitForPool: job.jobId > 1,
     signal,
@@ -102,11 +103,12 @@ async function calculate(host: Host, job: QueuedJob, options: CalcAppUserOptions
         isAccepted = false;
       },
       onResumed: (event) => requested.onConnected(event),
-      onClosed() {
+      onClosed({ code }) {
         requested.onDisconnected();
         deadline.cancel();
-        const text = `pool '${pool}': no server has accepted job ${job.jobId} within ${deadlineMs} ms`;
-        reject(new RSerPoolError(ErrorCode.noElement, text));
+        const text = `pool '${pool}': no server has accepted job ${job.jobId}`;
+        if (code === 'state-refused') reject(new RSerPoolError(code, `${text}: ${session.obstacle.text}`));
+        else reject(new RSerPoolError(ErrorCode.noElement, `${text} within ${deadlineMs} ms`));
       },
       onOpen: ignore,
       onCookie: ignore,

@@ -49,13 +49,9 @@ export class ServedJob implements ProcessorTask {
   /** The cookie alone continues a job: users send no request after it. */
   onState(cookie: Uint8Array): void {
     const job = readJobCookie(cookie);
-    if (job === undefined) this.onStateRefused();
+    if (job === undefined)
+      this.#user.send('abort', noJob); // the user has to begin anew
     else this.#begin(job, job.completed);
-  }
-
-  /** The user has to begin anew. */
-  onStateRefused(): void {
-    this.#user.send('abort', noJob);
   }
 
   onMessage(type: JobMessageType, job: Job): void {

@@ -68,7 +68,6 @@ function serveJob(session: ServedSession, element: JobElement, host: Host): void
     });
     return {
       onState: (cookie) => job.onState(cookie),
-      onStateRefused: () => job.onStateRefused(),
       onMessage({ data }) {
         const message = decodeJobMessage(data);
         if (message !== undefined) job.onMessage(message.type, message);

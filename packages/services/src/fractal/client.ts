@@ -42,10 +42,11 @@ export async function computeFractal(
   const { pool = fractalPool, onSession, onPoints, ...sessionOptions } = options;
   const session = await user.openSession(pool, {
     commits: false,
+    resend: false,
     silenceTimeoutMs: 5_000,
     ...sessionOptions,
   });
-  session.warnsOfDoubt = false;
+  session.ignoreLosses();
   const picture = new FractalPicture(parameters);
   const request = encodeFractal({ type: 'parameter', ...parameters });
   const ask = (): void => {

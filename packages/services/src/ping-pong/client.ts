@@ -96,6 +96,7 @@ export class PingPongClient extends EventEmitter<PingPongClientEvents> {
     const patience = session?.deadlineMs === undefined ? { timeoutMs: 5_000, waitForPool: false } : {};
     return user.openSession(pool, {
       commits: false,
+      resend: false,
       ...patience,
       ...session,
       silenceTimeoutMs,
@@ -104,7 +105,7 @@ export class PingPongClient extends EventEmitter<PingPongClientEvents> {
   }
 
   #follow(session: Session): void {
-    session.warnsOfDoubt = false;
+    session.ignoreLosses();
     this.#elementId = session.state.element?.elementId ?? 0;
     session.on('disconnect', ({ from, reason }) => this.emit('disconnect', from.elementId, reason));
     session.on('failover', ({ from, to, reason, tookMs }) => {

@@ -144,7 +144,7 @@ class SourceWorld {
   /** A token of the removed key must be refused, and never start an empty session. */
   async #expectRefusal(source: Source, from: SavedSession): Promise<void> {
     const client = new SourceClient(this.#user(idleUser), source, this.#context, { from });
-    if (!(await this.#clock.runUntil(() => client.engine.isSavedStateRefused, settlingMs)))
+    if (!(await this.#clock.runUntil(() => client.engine.isStateRefused, settlingMs)))
       client.violation('refusal-is-reported', `its token is not refused after ${settlingMs} ms`);
     await this.#clock.runFor(2_000); // it tries the other servers
     client.engine.abort();

@@ -66,7 +66,12 @@ export class UserProcess extends WorldProcess {
   }
 
   openSession(pool: string, options: UserSessionOptions = {}): NumberedRequests<SessionEngine> {
-    return this.#open(pool, options, (settings, application) => new SessionEngine(settings, application));
+    // The application repeats its open requests itself.
+    return this.#open(
+      pool,
+      { resend: false, ...options },
+      (settings, application) => new SessionEngine(settings, application),
+    );
   }
 
   /** @param saved the session that it resumes */

@@ -106,8 +106,7 @@ async function sendAll(session: Session, plan: Plan): Promise<Transcript['messag
       outcomes.push(Promise.resolve([{ text }]));
     } else outcomes.push(request(session, text, timeoutMs));
   }
-  const { undelivered } = await session.close();
-  if (undelivered.length > 0) throw new Error(`${undelivered.length} messages are undelivered`);
+  await session.close();
   return (await Promise.all(outcomes)).flat();
 }
 

@@ -1,4 +1,6 @@
 import type { Message } from '../../port/association.ts';
+import { stateRefusedText } from '../cookies/state-refusals.ts';
+import type { StateVerdict } from '../cookies/state-refusals.ts';
 import type { FailoverReason } from '../session-handler.ts';
 import type { LinkEnd } from './commit-link.ts';
 
@@ -39,6 +41,12 @@ export function lacksCommits(end: LinkEnd): boolean {
   return end === 'no-commits' || end === 'hello-ignored';
 }
 
+/** @param hasAgreed whether the server had agreed to commits, and so was sent the cookie */
+export function verdictOf(end: LinkEnd, hasAgreed: boolean): StateVerdict {
+  if (end === 'state-refused') return 'refused';
+  return hasAgreed && end !== 'rejected' ? 'accepted' : 'unknown';
+}
+
 /** What keeps a session from making progress, for errors and warnings. */
 export const commitProblems = {
   notAgreed:
@@ -51,8 +59,6 @@ export const commitProblems = {
     'the last server has accepted the connection, but has not answered so far; it may be busy, blocked or cut off',
   notResumable:
     "the last server does not resume sessions from tokens; set 'resumable: true' in PoolElement.register at all servers of the pool",
-  stateRefused:
-    "a server has refused the session's state, which may be older than 'maxAgeMs', or need a state key that the server lacks; that server's log has the reason ('state cookie refused')",
   aborted:
     "the last connection was aborted or reset; 'serve' may have aborted the session, the server may have stopped, or the network has dropped the connection",
   closedEarly:
@@ -71,7 +77,7 @@ export const greetingProblems: Readonly<Partial<Record<LinkEnd, string>>> = {
   'not-resumable': commitProblems.notResumable,
   'no-parts':
     "the session's state is in parts, which the last server cannot restore with 'commits', since it runs 0.8.0; upgrade that server",
-  'state-refused': commitProblems.stateRefused,
+  'state-refused': stateRefusedText,
   rejected: "the last server was full or draining; add servers, or raise their 'maxSessions'",
 };
 
@@ -80,7 +86,7 @@ export const departureProblems: Readonly<Partial<Record<LinkEnd, string>>> = {
   failed:
     "'serve' has thrown at the last server, so check that server's log; if this began with a deploy, it may be unable to read the format of the session's state",
   aborted: commitProblems.aborted,
-  'state-refused': commitProblems.stateRefused,
+  'state-refused': stateRefusedText,
   rejected:
     "the last server has rejected the session, because it was full or draining, or 'serve' has called session.reject",
 };

@@ -1,4 +1,4 @@
-import { CauseCode, asapMessages } from '@rserpool/wire';
+import { asapMessages } from '@rserpool/wire';
 import type {
   AsapError,
   AsapMessage,
@@ -16,7 +16,13 @@ import { ControlChannel } from '../control-channel.ts';
 import { decodeParted } from '../cookies/parted-cookie-format.ts';
 import type { ElementConnection, SessionElement } from '../search/element-connection.ts';
 import type { FailoverReason } from '../session-handler.ts';
-import { isRejection, isWantedElement, logWrongPool, noticeMessage } from '../session-notices.ts';
+import {
+  isRejection,
+  isStateRefusal,
+  isWantedElement,
+  logWrongPool,
+  noticeMessage,
+} from '../session-notices.ts';
 import type { SessionEngineOptions } from '../session-options.ts';
 import { commitNoticeMessage, noticeOf } from './commit-message.ts';
 
@@ -252,9 +258,8 @@ export class CommitLink implements AssociationHandler {
     else this.#onUnexpected();
   }
 
-  #onRejection({ causes }: AsapError): void {
-    const isAboutCookie =
-      !this.#isGreeting && causes.some(({ code }) => code === CauseCode.securityRejection);
+  #onRejection(message: AsapError): void {
+    const isAboutCookie = !this.#isGreeting && isStateRefusal(message);
     this.leave(isAboutCookie ? 'state-refused' : 'rejected');
   }
 

@@ -3,6 +3,7 @@ import type { Timer } from '../../port/host.ts';
 import { TransportError } from '../../port/transport-error.ts';
 import { CloseWatchdog } from '../close-watchdog.ts';
 import { CookieStore } from '../cookies/cookie-store.ts';
+import { StateRefusals, stateRefusedText } from '../cookies/state-refusals.ts';
 import type { ElementConnection } from '../search/element-connection.ts';
 import { ElementSearch } from '../search/element-search.ts';
 import type { SessionRequest } from '../plain/request-queue.ts';
@@ -26,6 +27,7 @@ import {
   departureProblems,
   greetingProblems,
   lacksCommits,
+  verdictOf,
 } from './commit-failures.ts';
 import { CommitLink } from './commit-link.ts';
 import type { Commit, LinkEnd } from './commit-link.ts';
@@ -81,6 +83,7 @@ export class CommitSessionEngine {
   readonly #search: ElementSearch;
   readonly #log: CommitLog;
   readonly #failures = new CommitFailures();
+  readonly #refusals: StateRefusals;
   readonly #silenceWatchdog: SilenceWatchdog;
   readonly #commitWatchdog: SilenceWatchdog;
   #closeWatchdog: CloseWatchdog | undefined;
@@ -97,8 +100,6 @@ export class CommitSessionEngine {
   #departure: LinkEnd | undefined;
   /** True from the start with a saved session until a server has accepted that. */
   #isResuming: boolean;
-  /** Whether a server has refused the cookie since the last commit or the resumption. */
-  #wasStateRefused = false;
   #hasLinkCommitted = false;
   #lastCommitAtMs = -Infinity;
   #awaitsReply = false;
@@ -119,7 +120,11 @@ export class CommitSessionEngine {
       throw new TransportError('invalid-argument', `the saved cookie has more than ${maxCookieBytes} bytes`);
     this.#search = new ElementSearch(this.#options, {
       onFound: (connection) => this.#onFound(connection),
-      onGivenUp: (reason) => this.#giveUp(reason),
+      onGivenUp: (reason) => this.#endSearch(reason),
+    });
+    this.#refusals = new StateRefusals(this.#options, {
+      hasElement: () => this.#link !== undefined,
+      onGivenUp: () => this.#giveUp('state-refused'),
     });
     this.#silenceWatchdog = new SilenceWatchdog(host, silenceTimeoutMs, () => this.#link?.leave('silent'));
     this.#commitWatchdog = new SilenceWatchdog(host, commitTimeoutMs, () => this.#onCommitTimeout());
@@ -131,7 +136,7 @@ export class CommitSessionEngine {
 
   /** Why the session makes no progress or has given up, if the cause has to do with commits. */
   get problem(): string | undefined {
-    if (this.isSavedStateRefused) return commitProblems.stateRefused;
+    if (this.isStateRefused) return stateRefusedText;
     const greetingEnd = this.#link?.greetingEnd;
     return this.#problem ?? (greetingEnd && this.#greetingProblem(greetingEnd));
   }
@@ -141,9 +146,9 @@ export class CommitSessionEngine {
     return this.#departure && departureProblems[this.#departure];
   }
 
-  /** Whether a server has refused the cookie of the saved session, and none has accepted it yet. */
-  get isSavedStateRefused(): boolean {
-    return this.#isResuming && this.#wasStateRefused;
+  /** Whether the session lacks a server since one has refused its cookie. */
+  get isStateRefused(): boolean {
+    return this.#refusals.isRefused && this.#activeLink === undefined;
   }
 
   get position(): SessionPosition | undefined {
@@ -273,6 +278,7 @@ export class CommitSessionEngine {
     const { selector, poolHandle } = this.#options;
     const { elementId } = connection.element;
     const onDisconnected = this.#search.noteConnection(connection);
+    this.cookie.chooseVersionFor(elementId);
     const { cookie } = this.cookie;
     const hello = {
       ...helloFor(poolHandle, elementId, this.#search.preferred),
@@ -305,7 +311,7 @@ export class CommitSessionEngine {
     this.#problem = undefined;
     this.#hasLinkCommitted = false;
     this.#departure = undefined;
-    if (this.#isResuming) this.#wasStateRefused = false;
+    if (this.#isResuming) this.#refusals.clear();
     this.#isResuming = false;
     const cookieEchoed = this.cookie.state !== undefined;
     if (this.#isPaused) link.association.pause();
@@ -320,6 +326,7 @@ export class CommitSessionEngine {
 
   #onCommit(link: CommitLink, { count, cookie, reply, isCheckpoint }: Commit): void {
     this.cookie.onAccepted();
+    this.#refusals.clear();
     if (count === 0 && reply === undefined) {
       if (isCheckpoint) this.#onCheckpoint(link, cookie);
       else this.#onEmptyCommit(link, cookie);
@@ -337,7 +344,6 @@ export class CommitSessionEngine {
     const requests = this.#log.commit(count);
     if (count > 0) this.#lastCommitAtMs = this.#options.host.nowMs();
     this.#hasLinkCommitted = true;
-    this.#wasStateRefused = false;
     this.#renewSearch();
     this.#commitWatchdog.heard();
     this.#silenceWatchdog.heard();
@@ -423,7 +429,10 @@ export class CommitSessionEngine {
     // A session that has had a server waits for that one's return.
     if (lacksCommits(end) && this.#failover === undefined)
       this.#search.markIncompatible(link.element.elementId);
-    if (end === 'state-refused') this.#onStateRefused(link);
+    if (!this.#noteVerdict(link, end)) {
+      this.#giveUp('state-refused');
+      return;
+    }
     if (link.agreedAtMs === undefined) this.#problem = this.#greetingProblem(end);
     else this.#failOver(link, end, link.agreedAtMs);
     this.#notifyWritable();
@@ -436,13 +445,12 @@ export class CommitSessionEngine {
     return end === 'no-welcome' && this.#isPoolKnown ? commitProblems.slowServer : greetingProblems[end];
   }
 
-  #onStateRefused({ element: { elementId } }: CommitLink): void {
-    this.cookie.onRefused(!this.#wasStateRefused);
-    if (this.#wasStateRefused) return;
-    this.#wasStateRefused = true;
-    const limit = this.#isResuming ? 'timeoutMs' : 'deadlineMs';
-    const text = `${commitProblems.stateRefused}. The session keeps looking for a server that accepts it; '${limit}' limits that search`;
-    this.#options.host.log('warn', 'state refused', { text, elementId });
+  /** @returns false if the session must end, since no server has accepted its state in time */
+  #noteVerdict({ element: { elementId }, agreedAtMs }: CommitLink, end: LinkEnd): boolean {
+    const { openTimeoutMs } = this.#options;
+    const limitMs = this.#isResuming && openTimeoutMs !== Infinity ? openTimeoutMs : undefined;
+    if (end === 'state-refused') this.cookie.onRefused(elementId);
+    return this.#refusals.onElementLeft(elementId, verdictOf(end, agreedAtMs !== undefined), limitMs);
   }
 
   #failOver({ element }: CommitLink, end: LinkEnd, agreedAtMs: number): void {
@@ -517,7 +525,7 @@ export class CommitSessionEngine {
     if (hasServer || !isClosing || commitTimeoutMs === Infinity) return;
     this.#searchEndsAtMs ??= host.nowMs() + commitTimeoutMs;
     const leftMs = Math.max(0, this.#searchEndsAtMs - host.nowMs());
-    this.#searchTimer = host.setTimer(leftMs, () => this.#giveUp('no-element'));
+    this.#searchTimer = host.setTimer(leftMs, () => this.#endSearch('no-element'));
   }
 
   #completeClose(link: CommitLink | undefined): void {
@@ -533,6 +541,10 @@ export class CommitSessionEngine {
     this.#closeWatchdog = new CloseWatchdog(host, closeTimeoutMs, association, () => link.leave('requested'));
   }
 
+  #endSearch(code: SessionEnd): void {
+    this.#giveUp(this.isStateRefused ? 'state-refused' : code);
+  }
+
   #giveUp(code: SessionEnd): void {
     if (!this.#isOver) this.#beginEnd(code);
     this.#link?.leave('requested');
@@ -541,6 +553,8 @@ export class CommitSessionEngine {
   #beginEnd(code: SessionEnd): void {
     this.#phase = { name: 'ending', code };
     this.#search.stop();
+    if (code === 'state-refused') this.#refusals.stop();
+    else this.#refusals.clear(); // an earlier refusal does not explain this end
     this.#backupTimer?.cancel();
     this.#updateTimers();
     if (this.#link === undefined) this.#options.host.setTimer(0, () => this.#finish(code));

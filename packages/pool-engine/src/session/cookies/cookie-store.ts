@@ -20,6 +20,8 @@ export class CookieStore {
   #versions: { readonly original: Uint8Array; readonly resealed: Uint8Array } | undefined;
   /** Defined while the other version is on offer after a refusal: the cookie that a server has last issued or accepted. */
   #lastAccepted: Uint8Array | undefined;
+  /** Defined once one of two versions was refused: the servers whose last refusal was of the original. */
+  #refusersOfOriginal: Set<number> | undefined;
 
   constructor(host: Host, maxBytes: number) {
     this.#host = host;
@@ -57,7 +59,7 @@ export class CookieStore {
     this.#parts = readableParts(whole ?? cookie, this.#change);
     this.#sizeBytes = sizeBytes;
     this.#storedAtMs = this.#host.nowMs();
-    this.#versions = this.#lastAccepted = undefined;
+    this.#versions = this.#lastAccepted = this.#refusersOfOriginal = undefined;
     return true;
   }
 
@@ -72,23 +74,35 @@ export class CookieStore {
     return publicPart === undefined || this.fillIn(publicPart);
   }
 
-  /**
-   * A server has refused the cookie. After a rollback of the keys, only the original may still open. If that fails too, the choice is
-   * random, because alternating could offer each of two servers the wrong one for ever.
-   */
-  onRefused(isFirstRefusal: boolean): void {
-    const versions = this.#versions;
-    if (versions === undefined) return;
-    const { acceptedCookie } = this;
-    const offersOriginal = isFirstRefusal || this.#host.randomUint32() % 2 === 0;
-    this.replace(offersOriginal ? versions.original : versions.resealed);
+  /** A server has refused the cookie. */
+  onRefused(elementId: number): void {
+    if (this.#versions === undefined) return;
+    this.#refusersOfOriginal ??= new Set();
+    if (this.#whole === this.#versions.original) this.#refusersOfOriginal.add(elementId);
+    else this.#refusersOfOriginal.delete(elementId);
+  }
+
+  /** After a rollback of the keys, only the original may still open. So after a refusal, each server gets that, and then the two in turn. */
+  chooseVersionFor(elementId: number): void {
+    const [versions, refusers, { acceptedCookie }] = [this.#versions, this.#refusersOfOriginal, this];
+    if (versions === undefined || refusers === undefined) return;
+    this.replace(refusers.has(elementId) ? versions.resealed : versions.original);
     this.#versions = versions;
+    this.#refusersOfOriginal = refusers;
     this.#lastAccepted = acceptedCookie;
   }
 
   /** A server has shown that it could open the cookie. */
   onAccepted(): void {
-    this.#lastAccepted = undefined;
+    this.#lastAccepted = this.#refusersOfOriginal = undefined;
+  }
+
+  /** @returns a function that undoes all later calls of `store` and `fillIn` */
+  snapshot(): () => void {
+    const saved = [this.#whole, this.#change, this.#parts, this.#sizeBytes, this.#storedAtMs] as const;
+    return () => {
+      [this.#whole, this.#change, this.#parts, this.#sizeBytes, this.#storedAtMs] = saved;
+    };
   }
 
   /**

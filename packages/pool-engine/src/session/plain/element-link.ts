@@ -94,11 +94,6 @@ export class ElementLink {
     return !this.#congested;
   }
 
-  /** For an element that is ending: further messages wait for the next one instead of becoming undelivered. */
-  hold(): void {
-    this.#congested = true;
-  }
-
   /** The last message that was sent is a request. */
   onRequestSent(): void {
     this.#requestPosition = this.#messagesSent;
@@ -131,8 +126,7 @@ export class ElementLink {
     return isWantedElement(this.#hello, welcome);
   }
 
-  /** @param discardsUnread whether the session would only log the messages that the element returns */
-  onReceipt(receipt: SessionReceipt, discardsUnread: () => boolean): void {
+  onReceipt(receipt: SessionReceipt): void {
     if (receipt.status === 'open') {
       this.#sent.onReceipt(receipt.readCounts);
       return;
@@ -141,14 +135,7 @@ export class ElementLink {
     if (receipt.status === 'failed') this.#announcedEnd = 'aborted';
     if (receipt.status !== 'closing' || this.#announcedEnd !== undefined) return;
     this.#announcedEnd = 'closed';
-    this.control.send(
-      noticeMessage({ type: 'closing-ack', ...(discardsUnread() && { discardsUnread: true }) }),
-    );
-  }
-
-  /** The application now takes unread messages back, so a closing element must not keep them too. */
-  reclaimUnread(): void {
-    if (this.#finalReceipt?.status === 'closing') this.control.send(noticeMessage({ type: 'closing-ack' }));
+    this.control.send(noticeMessage({ type: 'closing-ack' }));
   }
 
   /** @returns whether this is the element's first business card; a flood of cards must not cause a flood of resolutions */

@@ -13,7 +13,7 @@ type FinalStatus = 'closed' | 'failed';
 /** What becomes of the messages that wait for the application. */
 type Queue =
   | { readonly name: 'readable' }
-  /** The user would discard them, so the application keeps them, even after the final receipt. */
+  /** A client of 0.8.0 has said that it would discard them, so the application keeps them, even after the final receipt. */
   | { readonly name: 'kept' }
   | { readonly name: 'returned'; readonly count: number };
 

@@ -416,10 +416,9 @@ export class ServedSession implements AssociationHandler {
       this.#handler.onState(state, origin, change, parts);
       return;
     }
-    const { host, refusedCookie } = this.#options;
-    logRefusedCookie(host, opened, this.remote);
-    this.#handler.onStateRefused(opened);
-    if (refusedCookie === 'reject') this.#reject(CauseCode.securityRejection);
+    logRefusedCookie(this.#options.host, opened, this.remote);
+    this.#reject(CauseCode.securityRejection);
+    this.#handler.onStateRefused?.(opened);
   }
 
   /** @param seal returns undefined if the state is too large */

@@ -6,14 +6,15 @@ import type { ElementConnection } from '../search/element-connection.ts';
 import { ElementLink } from './element-link.ts';
 import type { ElementSearch } from '../search/element-search.ts';
 import type { SessionHandler } from '../session-handler.ts';
-import { helloFor, isRejection, logWrongPool, noticesOf } from '../session-notices.ts';
+import { helloFor, isRejection, isStateRefusal, logWrongPool, noticesOf } from '../session-notices.ts';
 import type { SessionEngineOptions } from '../session-options.ts';
+
+/** Why an element does not serve the session. */
+export type Rejection = 'try-another' | 'state-refused' | 'wrong-pool';
 
 export interface SessionControlOwner extends Pick<SessionHandler, 'onCookie' | 'onCookieRejected'> {
   isClosing(): boolean;
-  discardsUndelivered(): boolean;
-  /** The element has said "try another", or is of another pool. */
-  onRejected(link: ElementLink, isWrongPool: boolean): void;
+  onRejected(link: ElementLink, rejection: Rejection): void;
   onCommitsRequired(link: ElementLink): void;
   onFlood(): void;
 }
@@ -24,6 +25,8 @@ export class SessionControl {
   readonly #options: Required<SessionEngineOptions>;
   readonly #search: ElementSearch;
   readonly #owner: SessionControlOwner;
+  /** Returns to the cookie that the current element was sent. Undefined if it was sent none. */
+  #restoreEchoedCookie: (() => void) | undefined;
 
   constructor(options: Required<SessionEngineOptions>, search: ElementSearch, owner: SessionControlOwner) {
     this.cookies = new CookieStore(options.host, options.maxCookieBytes);
@@ -48,6 +51,7 @@ export class SessionControl {
 
   /** Sends what must precede the application's messages. @returns whether that included a cookie */
   introduce(link: ElementLink): boolean {
+    this.#restoreEchoedCookie = undefined;
     if (!link.hasControlChannel) return false;
     const { poolHandle, usesNotices } = this.#options;
     const { elementId } = link.connection.element;
@@ -55,6 +59,7 @@ export class SessionControl {
     const { cookie } = this.cookies;
     if (cookie === undefined) return false;
     link.echoCookie(cookie);
+    this.#restoreEchoedCookie = this.cookies.snapshot();
     return true;
   }
 
@@ -91,10 +96,10 @@ export class SessionControl {
     const { host, poolHandle } = this.#options;
     if (!link.acceptWelcome(welcome)) {
       logWrongPool(host, poolHandle, link.connection.element.elementId, welcome);
-      this.#owner.onRejected(link, true);
+      this.#owner.onRejected(link, 'wrong-pool');
     } else if (welcome.commits === true) {
       this.#owner.onCommitsRequired(link);
-      this.#owner.onRejected(link, false);
+      this.#owner.onRejected(link, 'try-another');
     }
   }
 
@@ -102,11 +107,20 @@ export class SessionControl {
     const { host } = this.#options;
     const notices = noticesOf(message);
     for (const notice of notices) {
-      if (notice.type === 'receipt') link.onReceipt(notice, () => this.#owner.discardsUndelivered());
+      if (notice.type === 'receipt') link.onReceipt(notice);
       if (notice.type === 'welcome') this.#onWelcome(link, notice);
     }
     if (notices.length === message.causes.length) return;
     host.log('info', 'element reports an error', { codes: message.causes.map(({ code }) => code) });
-    if (isRejection(message)) this.#owner.onRejected(link, false);
+    if (isRejection(message)) this.#onRejection(link, message);
+  }
+
+  #onRejection(link: ElementLink, message: AsapError): void {
+    if (this.#restoreEchoedCookie === undefined || !isStateRefusal(message)) {
+      this.#owner.onRejected(link, 'try-another');
+      return;
+    }
+    this.#restoreEchoedCookie(); // the element may have saved a fresh state before the cookie reached it
+    this.#owner.onRejected(link, 'state-refused');
   }
 }

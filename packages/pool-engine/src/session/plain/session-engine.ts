@@ -6,15 +6,20 @@ import type { Timer } from '../../port/host.ts';
 import { CloseWatchdog } from '../close-watchdog.ts';
 import { checkIsNotControl } from '../control-channel.ts';
 import type { CookieStore } from '../cookies/cookie-store.ts';
+import { StateRefusals } from '../cookies/state-refusals.ts';
+import type { StateVerdict } from '../cookies/state-refusals.ts';
 import { DeliveryAttempts } from './delivery-attempts.ts';
 import type { ElementConnection } from '../search/element-connection.ts';
 import type { ElementLink } from './element-link.ts';
 import { ElementSearch } from '../search/element-search.ts';
+import { LostMessages } from './lost-messages.ts';
+import type { LossCause } from './lost-messages.ts';
 import { Outbox } from '../outbox.ts';
 import { RequestQueue } from './request-queue.ts';
 import type { SessionRequest } from './request-queue.ts';
 import type { Unprocessed } from './sent-messages.ts';
 import { SessionControl } from './session-control.ts';
+import type { Rejection } from './session-control.ts';
 import type {
   FailoverReason,
   FailoverStarted,
@@ -32,8 +37,7 @@ interface Departure {
   /** Whether to report the element as unreachable. */
   readonly report: boolean;
   readonly noticedAtMs: number;
-  /** The element is of another pool, so no element of this one has seen the messages. */
-  readonly isWrongPool?: boolean;
+  readonly rejection?: Rejection;
 }
 
 const nothing: Unprocessed = { messages: [], lostCount: 0 };
@@ -48,8 +52,8 @@ export class SessionEngine {
   readonly #handler: SessionHandler;
   readonly #search: ElementSearch;
   readonly #outbox: Outbox;
-  /** Queued messages that an association has rejected. Each is logged, and those within the queue limits are returned at the end. */
-  readonly #unsendable: Outbox;
+  readonly #lost: LostMessages;
+  readonly #refusals: StateRefusals;
   readonly #requests: RequestQueue;
   readonly #watchdog: SilenceWatchdog;
   readonly #control: SessionControl;
@@ -78,20 +82,23 @@ export class SessionEngine {
   constructor(options: SessionEngineOptions, handler: SessionHandler) {
     this.#options = Object.assign({}, sessionDefaults, options); // V8 takes ten times as long for two spreads
     this.#handler = handler;
-    const { host, silenceTimeoutMs } = this.#options;
+    const { host, silenceTimeoutMs, maxQueuedMessages, maxQueuedBytes } = this.#options;
     this.#search = new ElementSearch(this.#options, {
       onFound: (connection) => this.#found(connection),
-      onGivenUp: (reason) => this.#finish(reason, nothing),
+      onGivenUp: (reason) => this.#finish(this.isStateRefused ? 'state-refused' : reason),
     });
-    this.#outbox = this.#newOutbox();
-    this.#unsendable = this.#newOutbox();
+    this.#outbox = new Outbox(maxQueuedMessages, maxQueuedBytes);
+    this.#lost = new LostMessages(this.#options);
+    this.#refusals = new StateRefusals(this.#options, {
+      hasElement: () => this.#link !== undefined,
+      onGivenUp: () => this.#endWithoutElement('state-refused'),
+    });
     this.#watchdog = new SilenceWatchdog(host, silenceTimeoutMs, () => this.#onSilence());
     this.#control = new SessionControl(this.#options, this.#search, {
       isClosing: () => this.#phase === 'closing',
-      discardsUndelivered: () => this.#discardsUndelivered,
       onCookie: (sizeBytes) => handler.onCookie(sizeBytes),
       onCookieRejected: (reason, sizeBytes) => handler.onCookieRejected(reason, sizeBytes),
-      onRejected: (link, isWrongPool) => this.#onRejected(link, isWrongPool),
+      onRejected: (link, rejection) => this.#onRejected(link, rejection),
       onCommitsRequired: ({ connection }) => {
         if (!this.#wasServed) this.#search.markIncompatible(connection.element.elementId);
         handler.onCommitsRequired?.();
@@ -109,6 +116,16 @@ export class SessionEngine {
   /** What the application may read of the state cookie, and fill in. */
   get cookie(): Pick<CookieStore, 'parts' | 'fillIn'> {
     return this.#control.cookies;
+  }
+
+  /** Whether an element has refused the cookie, and none is known to have accepted it since. */
+  get isStateRefused(): boolean {
+    return this.#refusals.isRefused;
+  }
+
+  /** Why `onClosed` has reported undelivered messages. */
+  get lossCauses(): readonly LossCause[] {
+    return this.#lost.causes;
   }
 
   get state(): SessionState {
@@ -139,7 +156,6 @@ export class SessionEngine {
   send(message: Message): SendResult {
     this.#check(message);
     if (this.#phase === 'closing' || this.#phase === 'closed') return 'refused';
-    if (this.#link?.isEnding === true && this.#discardsUndelivered) this.#link.hold();
     if (this.#phase === 'open' && this.#link?.congested === false) {
       const uncongested = this.#transmit(this.#link, message);
       if (!uncongested) this.#wantsWritable = true;
@@ -187,11 +203,6 @@ export class SessionEngine {
     this.#leave('requested', options.unreachable === true);
   }
 
-  /** Call this when the handler's `discardsUndelivered` has returned true, but would no longer. @internal */
-  reclaimUndelivered(): void {
-    this.#link?.reclaimUnread();
-  }
-
   /** Stops reading, so that a slow application slows down the element. */
   pause(): void {
     if (this.#phase === 'closing') return;
@@ -220,7 +231,6 @@ export class SessionEngine {
       this.#endWithoutElement('closed');
       return;
     }
-    if (this.#discardsUndelivered) link.reclaimUnread(); // the result will list them
     this.#phase = 'closing';
     this.#watchdog.stop();
     const { association } = link.connection;
@@ -242,11 +252,6 @@ export class SessionEngine {
     this.#phase = 'closing';
     this.#watchdog.stop();
     this.#abortLink(this.#link, 'requested', false);
-  }
-
-  /** A closing session discards nothing, since the result of its close lists the messages. */
-  get #discardsUndelivered(): boolean {
-    return this.#phase === 'open' && this.#handler.discardsUndelivered?.() === true;
   }
 
   /** Checks a message before it is queued, while the caller can still get an error. */
@@ -339,7 +344,9 @@ export class SessionEngine {
     const mayRetry = this.#retriesRejectedClose && this.#end === 'closed' && (wasRejected || link.isEnding);
     const retriesClose = mayRetry && hasMessagesLeft;
     if (retriesClose) this.#postponeClose();
-    if (closing && !retriesClose) this.#finish(this.#end, unprocessed);
+    const maySearch = this.#refusals.onElementLeft(link.connection.element.elementId, verdictOf(departure));
+    if (closing && !retriesClose) this.#finish(this.#end, unprocessed, departure.reason);
+    else if (!maySearch) this.#finish('state-refused', unprocessed);
     else this.#failOver(link, departure, unprocessed);
   }
 
@@ -353,12 +360,12 @@ export class SessionEngine {
   }
 
   /** A rejecting element is alive, so it is not reported. It drops what it has acknowledged, which concerns a closing session too. */
-  #onRejected(link: ElementLink, isWrongPool: boolean): void {
+  #onRejected(link: ElementLink, rejection: Rejection): void {
     this.#departure ??= {
       reason: 'rejected',
-      report: isWrongPool,
+      report: rejection === 'wrong-pool',
       noticedAtMs: this.#options.host.nowMs(),
-      isWrongPool,
+      rejection,
     };
     if (this.#phase === 'closing') link.connection.association.abort();
     else this.#leave('rejected', false);
@@ -394,7 +401,7 @@ export class SessionEngine {
   }
 
   #failOver(link: ElementLink, departure: Departure, { messages, lostCount }: Unprocessed): void {
-    const { reason, noticedAtMs, isWrongPool = false } = departure;
+    const { reason, noticedAtMs, rejection } = departure;
     const { host, resend, retryDelayMs } = this.#options;
     const from = link.connection.element;
     // An element that never replied but stayed connected also counts as working.
@@ -403,13 +410,27 @@ export class SessionEngine {
     this.#counts.failovers++;
     this.#wasServed ||= reason !== 'rejected';
     this.#phase = 'connecting';
-    const toResend = resend || isWrongPool ? messages : [];
-    const { again, givenUp } = this.#attempts.sort(toResend, link.hasReadMessages ? 'closed' : reason);
-    const undelivered = isWrongPool ? [] : messages;
+    // No element of this pool has seen the messages that went to another pool.
+    const resends = resend || rejection === 'wrong-pool';
+    const { again, givenUp } = this.#attempts.sort(
+      resends ? messages : [],
+      link.hasReadMessages ? 'closed' : reason,
+    );
     this.#outbox.prepend(again);
-    const event = { from, reason, undelivered, notResent: givenUp, ...this.#reportLoss(lostCount) };
+    this.#lost.add(givenUp, 'attempts');
+    this.#lost.warnOfCount(lostCount);
+    // Without `resend`, the application takes care of what the event reports.
+    if (resend) this.#lost.addCount(lostCount);
+    // A listener that sends the undelivered messages again must not duplicate those that the session resends.
+    const undelivered = resends ? givenUp : messages;
+    const event = { from, reason, undelivered, notResent: givenUp, ...(lostCount > 0 && { lostCount }) };
     this.#failover = { event, noticedAtMs };
-    host.log('info', 'failover', { elementId: from.elementId, reason, undelivered: undelivered.length });
+    host.log('info', 'failover', {
+      elementId: from.elementId,
+      reason,
+      undelivered: undelivered.length,
+      resent: again.length,
+    });
     if (givenUp.length > 0) host.log('warn', 'messages not sent again', { messages: givenUp.length });
     this.#requests.elementLeft(reason)?.onReply(undefined);
     this.#handler.onFailover(event);
@@ -443,7 +464,7 @@ export class SessionEngine {
     try {
       this.#transmit(link, message);
     } catch (thrown) {
-      this.#unsendable.push(message);
+      this.#lost.add([message], 'unsendable');
       this.#options.host.log('warn', 'messages not delivered', { text: String(thrown) });
     }
   }
@@ -462,34 +483,31 @@ export class SessionEngine {
 
   #endWithoutElement(code: SessionEnd): void {
     this.#end = code;
+    this.#refusals.stop();
     if (this.#phase === 'closing') return;
     this.#phase = 'closing';
     this.#search.stop();
     // If an association is being aborted, the session ends when it is down and has returned the undelivered messages.
-    if (this.#link === undefined) this.#options.host.setTimer(0, () => this.#finish(this.#end, nothing));
+    if (this.#link === undefined) this.#options.host.setTimer(0, () => this.#finish(this.#end));
   }
 
-  #finish(code: SessionEnd, { messages, lostCount }: Unprocessed): void {
+  #finish(code: SessionEnd, unprocessed = nothing, cause: LossCause = 'no-element'): void {
     this.#phase = 'closed';
     this.#search.end();
+    this.#refusals.stop();
     this.#closeWatchdog?.stop();
     this.#closeRetryTimer?.cancel();
-    this.#handler.onClosed({
-      code,
-      undelivered: [...this.#unsendable.takeAll(), ...messages, ...this.#outbox.takeAll()],
-      ...this.#reportLoss(lostCount),
-    });
+    this.#lost.warnOfCount(unprocessed.lostCount);
+    this.#lost.addCount(unprocessed.lostCount);
+    const { messages, lostCount } = this.#lost.takeAll(
+      [...unprocessed.messages, ...this.#outbox.takeAll()],
+      cause,
+    );
+    this.#handler.onClosed({ code, undelivered: messages, ...(lostCount > 0 && { lostCount }) });
   }
+}
 
-  /** @returns the field for an event */
-  #reportLoss(lostCount: number): { lostCount?: number } {
-    if (lostCount === 0) return {};
-    const text = `a server has not processed ${lostCount} messages that the session no longer has; to keep more, raise 'maxQueuedMessages' and 'maxQueuedBytes'`;
-    this.#options.host.log('warn', 'messages lost', { text, lostCount });
-    return { lostCount };
-  }
-
-  #newOutbox(): Outbox {
-    return new Outbox(this.#options.maxQueuedMessages, this.#options.maxQueuedBytes);
-  }
+function verdictOf({ rejection }: Departure): StateVerdict {
+  if (rejection === undefined) return 'accepted';
+  return rejection === 'state-refused' ? 'refused' : 'unknown';
 }
