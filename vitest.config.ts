@@ -42,7 +42,7 @@ const socketTests: Selection = {
   folders: ['packages/{pool,rpc,services,opentelemetry}/test'],
   exclude: [
     // They choose their transports themselves, or expect the default's addresses.
-    'packages/pool/test/{address,advertise,announce,bad-input,default-ports,http-server,message-programs}.*',
+    'packages/pool/test/{address,advertise,announce,bad-input,default-*,http-server,message-programs}.*',
     'packages/pool/test/{rejection-reasons,send-queue-limit,several-transports,stream-range,transport-choice}.*',
     'packages/rpc/test/mistakes.*',
     'packages/rpc/test/calls/{each-transport,idle-connections,reused-buffers}.*',

@@ -289,7 +289,7 @@ describe('a registrar, two elements and their users', () => {
 
 describe('no registrar has its exit code', () => {
   test.each([
-    [['dump', '127.0.0.1:9'], 'registrar 127.0.0.1:9 (ENRP): cannot be reached; nothing answers over UDP'],
+    [['dump', 'sctp://127.0.0.1:9'], '127.0.0.1:9 (ENRP): cannot be reached; nothing answers over UDP'],
     [
       ['ping', '--registrar', '127.0.0.1:9', '--deadline', '300ms'],
       "[no-registrar] pool 'PingPongPool': no registrar answers: tried sctp://127.0.0.1:9 (no answer)",

@@ -66,10 +66,13 @@ test('--advertise: others get the forwarded ports', async () => {
 
 describe('the transport is chosen', () => {
   test('by default, with one line in the log', async () => {
-    const registrar = new CliProcess(['registrar', '--asap', '127.0.0.1:0', '--enrp', '127.0.0.1:0']);
+    const within = ['env', '--unset', 'RSERPOOL_LIFELINES']; // see test/support/select-sctp.ts
+    const registrar = new CliProcess(['registrar', '--asap', '127.0.0.1:0', '--enrp', '127.0.0.1:0'], {
+      within,
+    });
     const line = JSON.parse(await registrar.line('transport chosen', 'stderr')) as object;
-    expect(line).toMatchObject({ component: 'registrar', transport: 'sctp-udp', reason: 'the default' });
-    expect(await registrar.line('ready')).toMatch(/use sctp:\/\/127\.0\.0\.1:\d+; other registrars sctp:/);
+    expect(line).toMatchObject({ component: 'registrar', transport: 'tcp', reason: 'the default' });
+    expect(await registrar.line('ready')).toMatch(/use tcp:\/\/127\.0\.0\.1:\d+; other registrars tcp:/);
     expect(registrar.stderr.match(/transport chosen/g)).toHaveLength(1);
   });
 

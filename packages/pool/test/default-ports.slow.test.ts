@@ -9,19 +9,20 @@ async function start(options: RegistrarOptions): Promise<Registrar> {
   return registrar;
 }
 
-test('a registrar on TCP beside one with default options learns how to free the port', async () => {
-  await start({});
-  await expect(start({ transport: 'tcp' })).rejects.toMatchObject({
-    code: 'listen-failed',
-    cause: { code: 'address-in-use' },
-    message: expect.stringMatching(/To free the port.*--asap 127\.0\.0\.1.*--transport sctp-udp/) as unknown,
+test('a registrar takes the well-known ports for TCP and SCTP', async () => {
+  expect(await start({})).toMatchObject({
+    asapAddress: 'tcp://127.0.0.1:3863',
+    enrpAddress: 'tcp://127.0.0.1:9901',
   });
+  for (const transport of ['tcp', 'sctp-udp'] as const)
+    for (const other of [{ asap: '127.0.0.1:0' }, { enrp: '127.0.0.1:0' }])
+      await expect(start({ transport, ...other })).rejects.toMatchObject({
+        code: 'listen-failed',
+        cause: { code: 'address-in-use' },
+      });
 });
 
-test.each([{ asap: '127.0.0.1' }, { transport: 'sctp-udp' }] as const)(
-  'the advice %j frees it',
-  async (options) => {
-    await start(options);
-    expect((await start({ transport: 'tcp' })).asapAddress).toMatch(/:3863$/);
-  },
-);
+test('two registrars share them if each names its transport', async () => {
+  await start({ transport: 'sctp-udp' });
+  expect((await start({ transport: 'tcp' })).asapAddress).toBe('tcp://127.0.0.1:3863');
+});

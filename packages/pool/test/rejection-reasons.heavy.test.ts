@@ -14,13 +14,13 @@ test.each<[string, ElementOptions, ElementOptions, RegExp]>([
     'sctp beside tcp',
     overTcp,
     { transport: 'sctp-udp', serve: echo('b') },
-    /use tcp, but this one uses sctp.*RSERPOOL_TRANSPORT/,
+    /use tcp, but this one uses sctp.*RSERPOOL_TRANSPORT=tcp/,
   ],
   [
     'tcp beside sctp',
     { transport: 'sctp-udp', serve: echo('b') },
     overTcp,
-    /use sctp, but this one uses tcp.*RSERPOOL_TRANSPORT/,
+    /use sctp, but this one uses tcp.*RSERPOOL_TRANSPORT=sctp-udp/,
   ],
   [
     'a udp service beside a tcp one',

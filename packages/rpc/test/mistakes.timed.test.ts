@@ -24,7 +24,7 @@ const mistakes: readonly (readonly [title: string, code: string])[] = [
   ],
   [
     'TCP to a registrar that only speaks SCTP: a call',
-    "const greeter = connect('greeter', { transport: 'tcp', registrars: ['127.0.0.1:3863'] });\nawait greeter.hello({ name: 'Carl' }, { timeoutMs: 3000 });",
+    "const greeter = connect('greeter', { registrars: ['127.0.0.1:5555'] });\nawait greeter.hello({ name: 'Carl' }, { timeoutMs: 3000 });",
   ],
   [
     'A pool that nobody serves: a call',
@@ -63,7 +63,7 @@ const mistakes: readonly (readonly [title: string, code: string])[] = [
   ],
   [
     'TCP to a registrar that only speaks SCTP',
-    "await new PoolUser({ transport: 'tcp', registrars: ['127.0.0.1:3863'] }).resolve('Orders');",
+    "await new PoolUser({ registrars: ['127.0.0.1:5555'] }).resolve('Orders');",
   ],
   ['A pool that nobody serves: a session', "await new PoolUser({ registrars }).openSession('Odrers');"],
   ['A pool that nobody serves: a resolution', "await new PoolUser({ registrars }).resolve('Odrers');"],
@@ -141,6 +141,7 @@ everything else after five. \`timeoutMs\` sets another limit, and \`Infinity\` r
 
 test('the snapshot shows what ordinary mistakes lead to', { timeout: 60_000 }, async () => {
   const registrar = await startRegistrar();
+  const overSctp = await startRegistrar({ transport: 'sctp-udp' });
   await startElement([registrar], { pool: 'Orders', elementId: 1, serve: () => undefined });
   await startElement([registrar], { pool: 'Echo', serve: echo('echo') });
   const options = { registrars: [registrar.asapAddress] };
@@ -152,11 +153,11 @@ test('the snapshot shows what ordinary mistakes lead to', { timeout: 60_000 }, a
     await Promise.all(servers.map((server) => server.abort()));
   });
   const overTcp = await startRegistrar({ transport: 'tcp' });
-  const addresses = [registrar.asapAddress, registrar.enrpAddress, overTcp.asapAddress];
+  const addresses = [registrar.asapAddress, registrar.enrpAddress, overTcp.asapAddress, overSctp.asapAddress];
   const ports = addresses.map((address) => new URL(address).port);
   const translated = (text: string, from: readonly string[], to: readonly string[]): string =>
     from.reduce((result, port, index) => result.replaceAll(port, to[index] ?? ''), text);
-  const wellKnown = ['3863', '9901', '4000'];
+  const wellKnown = ['3863', '9901', '4000', '5555'];
   const sections = mistakes.map(async ([title, code], index) => {
     const seen = await outcome(translated(code, wellKnown, ports), [registrar.asapAddress]);
     const text = translated(seen.join('\n'), ports, wellKnown);

@@ -22,7 +22,8 @@ export interface ApplicationMessage {
 export interface SendOptions {
   /** The SCTP payload protocol identifier, an unsigned 32-bit number that the receiver sees. 11 is reserved for ASAP. Default: 0. */
   readonly payloadProtocolId?: number;
-  /** The stream: from 0 to 255 over SCTP. Messages of one stream arrive in order. Default: 0. */
+  /** The stream: from 0 to 255 over SCTP, and to 65,535 over TCP. Messages of one stream arrive in order. Only over SCTP can they
+   * overtake those of other streams. Default: 0. */
   readonly streamId?: number;
 }
 

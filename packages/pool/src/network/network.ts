@@ -32,16 +32,11 @@ import { Exposure } from '../security/exposure.ts';
 import { PeerGuard } from '../security/peer-guard.ts';
 import type { Need } from '../security/peer-guard.ts';
 import { Security } from '../security/security.ts';
-import {
-  chooseTransport,
-  defaultScheme,
-  schemeOf,
-  unsupportedReason,
-  unusedOptionsText,
-} from './transport-choice.ts';
+import { chooseTransport, defaultScheme, schemeOf, unsupportedReason } from './transport-choice.ts';
 import type { TransportChoice, TransportOptions } from './transport-choice.ts';
 import { adviceOnUnreached } from './unreached-advice.ts';
 import type { UnreachedPeers } from './unreached-advice.ts';
+import { UnusedOptions } from './unused-options.ts';
 import { openTransports } from './transports.ts';
 import type { EndpointOptions } from './transports.ts';
 
@@ -87,6 +82,7 @@ interface Parts {
   readonly applicationLog: ApplicationLog;
   readonly security: Security;
   readonly exposure: Exposure;
+  readonly unusedOptions: UnusedOptions;
   readonly scope: string | undefined;
   readonly addressesByName: Map<string, readonly IpAddress[]>;
   readonly host: NodeHost;
@@ -105,6 +101,7 @@ export class Network {
   readonly security: Security;
   readonly guard: PeerGuard;
   readonly exposure: Exposure;
+  readonly unusedOptions: UnusedOptions;
   readonly applicationLog: ApplicationLog;
   readonly scope: string | undefined;
   /** Where configured host names have led last, so that certificates can be checked against the names. */
@@ -122,6 +119,7 @@ export class Network {
     this.security = parts.security;
     this.guard = new PeerGuard(parts.security);
     this.exposure = parts.exposure;
+    this.unusedOptions = parts.unusedOptions;
     this.scope = parts.scope;
     this.#addressesByName = parts.addressesByName;
     this.host = host;
@@ -150,8 +148,8 @@ export class Network {
     const { log } = applicationLog;
     const { udpPort = 'same', unread, ...others } = endpoints;
     const choice = chooseTransport(options);
-    const unusedOptions = unusedOptionsText(choice, options);
-    if (unusedOptions !== undefined) log('warn', 'option has no effect', { text: unusedOptions });
+    const unusedOptions = new UnusedOptions(options, log);
+    unusedOptions.checkChoice(choice);
     const peerUdpPorts = new Map(endpoints.peerUdpPorts);
     const security = new Security(options, log);
     const addressesByName = new Map<string, readonly IpAddress[]>();
@@ -182,6 +180,7 @@ export class Network {
       unread: budget,
       security,
       exposure: new Exposure(security, choice, options.insecure === true),
+      unusedOptions,
       scope,
       addressesByName,
     });

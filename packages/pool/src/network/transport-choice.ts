@@ -1,7 +1,7 @@
 import type { TlsTransportOptions } from '@rserpool/transport';
 import type { MessageTransport } from '@rserpool/wire';
 import type { Scheme } from './address.ts';
-import { optionThatNeedsSctp, sendingOptionsIn } from './sctp-options.ts';
+import { optionThatNeedsSctp } from './sctp-options.ts';
 import type { AddressOptions, SctpOptions } from './sctp-options.ts';
 import type { OrUndefined } from '../options/check-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
@@ -77,13 +77,6 @@ function chooseByNeed(sctpOption: string | undefined): TransportChoice {
   return sctpOption === undefined
     ? { name: 'tcp', reason: 'the default', ...kinds }
     : { name: 'sctp-udp', reason: `the option ${sctpOption} needs SCTP`, ...kinds };
-}
-
-/** A warning about options of SCTP that the chosen transport cannot follow; undefined if there are none. */
-export function unusedOptionsText({ name }: TransportChoice, options: SctpOptions): string | undefined {
-  const unused = name === 'sctp-udp' || name === 'sctp-raw' ? [] : sendingOptionsIn(options);
-  if (unused.length === 0) return undefined;
-  return `${unused.join(', ')}: no effect on the transport '${name}', only on 'sctp-udp' and 'sctp-raw'; remove the option, or choose one of those`;
 }
 
 function usesTls(options: OrUndefined<TransportOptions>): boolean {

@@ -12,6 +12,8 @@ export type UnreachedPeers = 'servers' | 'registrars' | 'probed registrars';
 /** The step that keeps a process on the default transport of 0.8.0. */
 export const useSctpStep = "set RSERPOOL_TRANSPORT=sctp-udp, or the option 'transport'";
 
+const credentialAdvice = '; if the pool uses TLS, this process needs a credential';
+
 /** What to add to a message about endpoints that cannot be reached; empty if there is nothing to say. */
 export function adviceOnUnreached(
   choice: TransportChoice,
@@ -20,10 +22,11 @@ export function adviceOnUnreached(
 ): string {
   if (unreached.some(({ protocol }) => protocol === 'sctp')) return adviceOnSctp(choice);
   if (unreached.length === 0 || choice.tcp === 'tls') return '';
-  if (peers === 'registrars' && choice.acceptsBoth)
-    return `; if the registrar accepts only SCTP, as those of 0.8.0 do by default, or a firewall passes only UDP, ${useSctpStep}`;
+  if (peers === 'probed registrars') return credentialAdvice;
+  if (peers === 'registrars')
+    return `; if the registrar accepts only SCTP, as those of 0.8.0 do by default, or a firewall passes only UDP, ${useSctpStep}${credentialAdvice}`;
   const mayMeetFirewall = unreached.some(({ addresses }) => !addresses.every(isLoopback));
-  return peers === 'servers' && mayMeetFirewall
+  return mayMeetFirewall
     ? '; nothing answers over TCP: if a firewall passes only UDP, open the port for TCP, or give the servers RSERPOOL_TRANSPORT=sctp-udp'
     : '';
 }
@@ -31,5 +34,5 @@ export function adviceOnUnreached(
 function adviceOnSctp({ sctp }: TransportChoice): string {
   if (sctp !== 'sctp-udp') return '';
   if (!runsSctpInUdp) return "; Bun has no SCTP: use the transport 'tcp' everywhere";
-  return "; nothing answers over UDP: if a firewall drops it, open the port for UDP, or use the transport 'tcp' everywhere; if the pool uses TLS, this process needs a credential";
+  return `; nothing answers over UDP: if a firewall drops it, open the port for UDP, or use the transport 'tcp' everywhere${credentialAdvice}`;
 }

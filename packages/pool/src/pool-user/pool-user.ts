@@ -364,9 +364,10 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
     return new ElementAttempts({
       what: `pool '${pool}'`,
       selector: engine,
-      connect: network.guard.connector({ role: 'serve', pool: poolHandle(pool) }, (remote, handler) =>
-        this.#context.run(() => network.transport.connect(remote, handler)),
-      ),
+      connect: network.guard.connector({ role: 'serve', pool: poolHandle(pool) }, (remote, handler) => {
+        network.unusedOptions.checkServer(pool, remote);
+        return this.#context.run(() => network.transport.connect(remote, handler));
+      }),
       labels: this.#selector,
       addressOf: (remote) => network.addressOf(remote),
       registrars: attempts,

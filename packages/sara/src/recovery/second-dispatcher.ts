@@ -1,6 +1,5 @@
 import { Network, silent } from '@rserpool/pool';
 import type { Log, NetworkOptions } from '@rserpool/pool';
-import { withSctpByDefault } from '@rserpool/pool/internal';
 import { ProblemLog } from '../problem-log.ts';
 import type { CallTable } from '../sessions/call-table.ts';
 import { PartnerLink } from './partner-link.ts';
@@ -18,7 +17,7 @@ export interface PartnerOptions extends PartnershipOptions {
   readonly listen: string;
   /** Where the other one listens. */
   readonly address: string;
-  /** With keys, so that nobody else can tell it about calls. Without TLS, `listen` must be a loopback address. The default transport is 'sctp-udp'. */
+  /** With keys, so that nobody else can tell it about calls. Without TLS, `listen` must be a loopback address. */
   readonly network?: Pick<NetworkOptions, 'transport' | 'tls' | 'log'>;
 }
 
@@ -38,8 +37,7 @@ export async function joinPartner(
   const network = await Network.open({
     // After a fault of the network, dispatchers have to find each other before either thinks that it is alone.
     timing: { connectTimeoutMs: cutOffMs, heartbeatIntervalMs: 100, heartbeatTimeoutMs: cutOffMs },
-    // Two dispatchers on different transports would both become active, so this link keeps one default in every release.
-    ...withSctpByDefault({ environment: false, ...options.network }),
+    ...options.network,
     ...(log && { log: withoutRepeats(log) }),
   });
   const local = await network.resolve(options.listen, 'partner.listen', 'any port');
