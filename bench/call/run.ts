@@ -52,15 +52,15 @@ interface Part extends Omit<Comparison, 'systems'> {
 }
 
 const besideRelease = {
-  ours: ['default', 'tcp', 'tls'],
-  peers: ['default in release', 'tcp in release', 'tls in release', 'moleculer'],
+  ours: ['sctp', 'tcp', 'tls'],
+  peers: ['sctp in release', 'tcp in release', 'tls in release', 'moleculer'],
   baselines: ['moleculer'],
   usesTwoHosts: true,
 } as const;
 
 const comparisons: Record<string, Part> = {
   payloads: {
-    ours: ['default', 'tcp', 'tls'],
+    ours: ['sctp', 'tcp', 'tls'],
     peers: ['moleculer', 'grpc', 'nats'],
     baselines: ['moleculer'],
     usesTwoHosts: true,
@@ -129,7 +129,7 @@ const comparisons: Record<string, Part> = {
   },
 };
 
-const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
+const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', transport: 'sctp-udp' });
 if (wants('sessions')) print(await manySessions(registrar.asapAddress, Number(sessions)));
 if (wants('overload')) {
   const handlers = ['blocks', 'waits'] as const;

@@ -149,7 +149,7 @@ const byHand: System = {
 };
 
 const all = {
-  default: rserpool({}),
+  sctp: rserpool({ transport: 'sctp-udp' }),
   tcp: rserpool({ transport: 'tcp' }),
   tls: rserpool({ tls: preSharedKeyTls({ identity: 'bench', key: psk, keyOf: () => psk }) }),
   session: withLargeLimit(states, inSession),

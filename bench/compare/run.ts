@@ -61,10 +61,19 @@ const startMiddle: Record<SystemName, () => Promise<Middle>> = {
     const nodes = asap.map((address, index) => {
       const listen = ['--asap', address, '--enrp', enrp[index] ?? '', '--peer', enrp[1 - index] ?? ''];
       const health = `http://${http[index]}/readyz`;
-      const options = [...listen, '--http', http[index] ?? '', '--log-level', 'error'];
+      const options = [
+        ...listen,
+        '--http',
+        http[index] ?? '',
+        '--transport',
+        'sctp-udp',
+        '--log-level',
+        'error',
+      ];
       return startNode(health, process.execPath, command, 'registrar', ...options);
     });
-    return { nodes: await Promise.all(nodes), environment: `RSERPOOL_REGISTRAR=${asap.join()}` };
+    const registrars = asap.map((address) => `sctp://${address}`); // these select SCTP for servers and clients too
+    return { nodes: await Promise.all(nodes), environment: `RSERPOOL_REGISTRAR=${registrars.join(' ')}` };
   },
   async nats() {
     const [client = [], cluster = [], http = []] = await addresses(3, 3);

@@ -15,7 +15,12 @@ export interface Program {
   readonly port: number;
 }
 
-export const registrar = await Registrar.start({ asap: `${host}:0`, enrp: `${host}:0`, log: silent });
+export const registrar = await Registrar.start({
+  asap: `${host}:0`,
+  enrp: `${host}:0`,
+  transport: 'sctp-udp',
+  log: silent,
+});
 const folder = mkdtempSync(join(tmpdir(), 'bench-gateway-'));
 process.on('exit', () => rmSync(folder, { recursive: true }));
 

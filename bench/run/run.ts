@@ -87,7 +87,15 @@ const theirs = ['parallel', '--will-cite'];
 
 async function inPool(jobs: number): Promise<void> {
   try {
-    const { asap } = await serve('registrar', '--asap', '127.0.0.1:0', '--enrp', '127.0.0.1:0');
+    const { asap } = await serve(
+      'registrar',
+      '--transport',
+      'sctp-udp',
+      '--asap',
+      '127.0.0.1:0',
+      '--enrp',
+      '127.0.0.1:0',
+    );
     await serve('serve', 'scripting', '--registrar', String(asap));
     await compare(
       'pool',

@@ -72,7 +72,12 @@ async function measureProxy(
 }
 
 async function measureSara(hasAudio: boolean, directory: string): Promise<number> {
-  const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', log: silent });
+  const registrar = await Registrar.start({
+    asap: '127.0.0.1:0',
+    enrp: '127.0.0.1:0',
+    transport: 'sctp-udp',
+    log: silent,
+  });
   const elements = await Promise.all(
     serverPorts.map((port) =>
       PoolElement.register({

@@ -39,7 +39,12 @@ const waitLimitMs = 120_000;
 const certify = 'req -x509 -nodes -newkey rsa:2048 -subj /CN=sara.example -keyout -';
 const pem = String(execFileSync('openssl', certify.split(' '), { stdio: 'pipe' }));
 const [proxyPort = 0, tlsPort = 0, serverPort = 0, ...partnerPorts] = await freePorts(5);
-const registrar = await Registrar.start({ asap: `${host}:0`, enrp: `${host}:0`, log: silent });
+const registrar = await Registrar.start({
+  asap: `${host}:0`,
+  enrp: `${host}:0`,
+  transport: 'sctp-udp',
+  log: silent,
+});
 const registrars = [registrar.asapAddress];
 const [talkers, ...pair] = await Promise.all([
   start('talkers.ts', proxyPort, serverPort),

@@ -3,7 +3,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { cpuMs } from '../measures.ts';
 
-export const networkNames = ['default', 'tls'] as const;
+export const networkNames = ['sctp', 'tls'] as const;
 export type NetworkName = (typeof networkNames)[number];
 
 setFlagsFromString('--expose-gc');

@@ -22,7 +22,9 @@ tls.DEFAULT_ECDH_CURVE = 'X25519';
 const key = Buffer.alloc(32, 1);
 const network = {
   log: silent,
-  ...(networkName === 'tls' && { tls: preSharedKeyTls({ identity: 'bench', key, keyOf: () => key }) }),
+  ...(networkName === 'tls'
+    ? { tls: preSharedKeyTls({ identity: 'bench', key, keyOf: () => key }) }
+    : { transport: 'sctp-udp' as const }),
 };
 const options = { ...network, registrars: [registrar] };
 const clients: Pool<Named>[] = [];

@@ -1,5 +1,5 @@
 // What connections cost when every client has one to every server.
-//   npm run build && npx tsx bench/scaling/run.ts [default] [tls] [--short] [--clients 200 --servers 50]
+//   npm run build && npx tsx bench/scaling/run.ts [sctp] [tls] [--short] [--clients 200 --servers 50]
 // A large pool and one of a tenth of its size show whether cost grows faster than the work.
 // Needs Linux. It counts all packets on loopback, so nothing else may use that.
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -64,7 +64,11 @@ export async function registrarPair(
 /** The flags and the variables that secure the processes of an identity. */
 type Security = (identity: string) => { flags: string[]; variables: string[] };
 
-export const stateKeyOnly: Security = () => ({ flags: [], variables: [`RSERPOOL_KEY=${'5e'.repeat(32)}`] });
+/** A pool without TLS takes the changelog's step, and names its transport. */
+export const stateKeyOnly: Security = () => ({
+  flags: ['--transport', 'sctp-udp'],
+  variables: [`RSERPOOL_KEY=${'5e'.repeat(32)}`, 'RSERPOOL_TRANSPORT=sctp-udp'],
+});
 
 export async function credentialsOf(version: Version): Promise<Security> {
   const keys = join(project(version, 'counter'), 'keys');

@@ -89,7 +89,7 @@ test('a full element rejects, its user tries another, and nobody is reported', a
 test.skipIf(lacks(await missingAddress('127.0.0.3')))(
   'one client cannot hold all sessions of an element',
   async () => {
-    const registrar = await startRegistrar({ environment: false });
+    const registrar = await startRegistrar({ environment: false, transport: 'sctp-udp' });
     const element = await startElement([registrar], {
       environment: false,
       listen: 'tcp://127.0.0.1',

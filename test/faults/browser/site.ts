@@ -105,8 +105,8 @@ export interface Site {
 }
 
 async function startProcesses(origin: string, outsidePort: number, ports: readonly number[]) {
-  const { asap } = await startRegistrar();
-  const within = ['env', `RSERPOOL_REGISTRAR=${asap}`];
+  const { asap } = await startRegistrar('--transport', 'sctp-udp');
+  const within = ['env', `RSERPOOL_REGISTRAR=${asap}`, 'RSERPOOL_TRANSPORT=sctp-udp'];
   const compile = ({ root }: { readonly root: string }): string =>
     compileProgram(join(import.meta.dirname, 'instance.ts'), temporaryFolder(), root);
   const programs = { release: compile(release), current: compile(current) };

@@ -73,7 +73,9 @@ async function install(): Promise<void> {
     RSERPOOL_KEY: randomBytes(32).toString('hex'),
     RSERPOOL_INSECURE: String(values.transport !== 'tls'),
     RSERPOOL_REGISTRAR: `${addresses.peers}:3863`,
-    ...(values.transport === 'tls' && { RSERPOOL_CREDENTIAL: join(folder, 'keys/anybody') }),
+    ...(values.transport === 'tls'
+      ? { RSERPOOL_CREDENTIAL: join(folder, 'keys/anybody') }
+      : { RSERPOOL_TRANSPORT: values.transport }),
   });
 }
 

@@ -148,7 +148,9 @@ async function runRow(
       PATH: process.env['PATH'],
       RSERPOOL_INSECURE: 'true', // for the peers in that process; the machines of its LAN set it themselves
       RSERPOOL_KEY: randomBytes(32).toString('hex'),
-      ...(transport === 'tls' && { RSERPOOL_CREDENTIAL: join(folder, 'keys/anybody') }),
+      ...(transport === 'tls'
+        ? { RSERPOOL_CREDENTIAL: join(folder, 'keys/anybody') }
+        : { RSERPOOL_TRANSPORT: transport }),
     },
     onLine(line, from) {
       if (from === 'stdout') onReport(JSON.parse(line) as PointReport);

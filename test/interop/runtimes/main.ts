@@ -31,8 +31,7 @@ const checks: Record<string, () => void> = {
   },
   vitest: () => run(project, vitest, 'run'),
   node: () => {
-    checkFailovers(['node']);
-    run(project, 'node', 'exit.mjs');
+    checkTransports(['node']);
     checkUnwinding(['node']);
     checkUnwinding(['node', '--unhandled-rejections=strict']);
   },
@@ -62,16 +61,19 @@ for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys
 
 function checkRuntime(...command: string[]): void {
   env['TEST_RUNTIME'] = command.join(' ');
-  checkFailovers(command);
+  checkTransports(command);
   checkUnwinding(command);
-  run(project, ...command, 'exit.mjs');
   run(root, vitest, 'run', '--mode', 'slow', 'test/interop/certificates');
   run(root, vitest, 'run', '--mode', 'system', 'test/product/manual/guide');
 }
 
-function checkFailovers(command: string[]): void {
-  for (const transport of ['tcp', 'auto'])
-    run(project, 'env', `RSERPOOL_TRANSPORT=${transport}`, ...command, 'failover.mjs', ...command);
+function checkTransports(command: string[]): void {
+  const hasSctp = command[0] !== bun;
+  for (const transport of hasSctp ? ['auto', 'sctp-udp'] : ['auto']) {
+    const runtime = ['env', `RSERPOOL_TRANSPORT=${transport}`, ...command];
+    run(project, ...runtime, 'failover.mjs', ...command);
+    run(project, ...runtime, 'exit.mjs');
+  }
 }
 
 function checkUnwinding([program = '', ...args]: string[]): void {

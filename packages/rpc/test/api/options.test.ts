@@ -3,7 +3,7 @@ import { describe, expect, test, vi } from 'vitest';
 import * as root from '@rserpool/pool';
 import { handler } from '../../src/handler.ts';
 import * as rpc from '../../src/index.ts';
-import { testPool } from '../../src/testing.ts';
+import { testPool } from '../sctp-test-pool.ts';
 import { failureOf, key, servedPool } from '../calls-world.ts';
 
 class Cart {

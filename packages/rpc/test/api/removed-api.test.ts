@@ -5,7 +5,7 @@ import * as root from '@rserpool/pool';
 import { connect as connectPage } from '../../src/browser.ts';
 import { handler } from '../../src/handler.ts';
 import * as rpc from '../../src/index.ts';
-import { testPool } from '../../src/testing.ts';
+import { testPool } from '../sctp-test-pool.ts';
 
 const greeter = { hello: () => 'Hello' };
 const methods = ['hello'];

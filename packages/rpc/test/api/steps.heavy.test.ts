@@ -3,7 +3,7 @@ import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { CallError, silent } from '../../src/index.ts';
 import type { Call, StepOptions } from '../../src/index.ts';
-import { testPool } from '../../src/testing.ts';
+import { testPool } from '../sctp-test-pool.ts';
 import { all, servedPool } from '../calls-world.ts';
 import { errorOf, unavailable } from '../step-support.ts';
 

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import type { Call } from 'rserpool/rpc';
 import { CallError } from 'rserpool/rpc/handler';
-import { testPool } from 'rserpool/rpc/testing';
+import { testPool } from '../sctp-test-pool.ts';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { App, appOf, failureOf, itemsOf, methods, World } from '../web-app.ts';
 

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Call } from 'rserpool/rpc';
 import { unfinished } from 'rserpool/rpc/browser';
-import { testPool } from 'rserpool/rpc/testing';
+import { testPool } from '../sctp-test-pool.ts';
 import { describe, expect, test } from 'vitest';
 import { App, appOf, itemsOf, key, type Send, url, World } from '../web-app.ts';
 import { withNewKey } from '../calls-world.ts';

@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
 import { connect as connectBrowser } from 'rserpool/rpc/browser';
 import { handler } from 'rserpool/rpc/handler';
-import { testPool } from 'rserpool/rpc/testing';
+import { testPool } from '../sctp-test-pool.ts';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
 import { silent } from '../../src/index.ts';

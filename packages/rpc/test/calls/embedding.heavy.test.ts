@@ -5,7 +5,7 @@ import { until } from '@rserpool/testkit/until';
 import { transformSync } from 'esbuild';
 import { expect, test, vi } from 'vitest';
 import { failureOf, servedPool } from '../calls-world.ts';
-import { testPool } from '../../src/testing.ts';
+import { testPool } from '../sctp-test-pool.ts';
 
 class Order extends EventEmitter {
   count = 0;

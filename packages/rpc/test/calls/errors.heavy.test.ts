@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { CallError, saveSession, silent } from '../../src/index.ts';
 import type { Call, ClientHook } from '../../src/index.ts';
-import { testPool } from '../../src/testing.ts';
+import { testPool } from '../sctp-test-pool.ts';
 import { all, failureOf, servedPool } from '../calls-world.ts';
 
 const thrownBy = (call: Promise<unknown>): Promise<CallError> =>

@@ -1,6 +1,6 @@
 import { test } from 'vitest';
 import { silent } from '../../src/index.ts';
-import { testPool } from '../../src/testing.ts';
+import { testPool } from '../sctp-test-pool.ts';
 import { compareWithLocalObject, hooks } from './like-local.ts';
 
 test('generated programs see no difference between a pool and a local object', async () => {

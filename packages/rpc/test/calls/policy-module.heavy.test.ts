@@ -4,7 +4,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { connect, silent } from '../../src/index.ts';
 import type { PolicyMember, PolicyModule } from '@rserpool/pool';
 import type { Log, Registrar } from '../../src/index.ts';
-import { testPool } from '../../src/testing.ts';
+import { testPool } from '../sctp-test-pool.ts';
 import { deferred } from '../../../pool/src/waiting.ts';
 import { ask, echo, newUser, startElement, startRegistrar } from '../../../pool/test/world.ts';
 import { serveAll, type ServerOptions } from '../calls-world.ts';

@@ -4,7 +4,7 @@ import { expect, test, vi } from 'vitest';
 import { stateKeys } from '../../../pool/src/pool-element/state-key-text.ts';
 import { saveSession } from '../../src/index.ts';
 import type { Call } from '../../src/index.ts';
-import { testPool } from '../../src/testing.ts';
+import { testPool } from '../sctp-test-pool.ts';
 import { failureOf, servedPool } from '../calls-world.ts';
 import { ignoreStalls } from '../../../pool/test/world.ts';
 

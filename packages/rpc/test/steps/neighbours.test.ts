@@ -3,7 +3,7 @@ import { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
 import { expect, test, vi } from 'vitest';
 import { type Call, silent } from '../../src/index.ts';
-import { testPool } from '../../src/testing.ts';
+import { testPool } from '../sctp-test-pool.ts';
 import { deferred } from '../../../pool/src/waiting.ts';
 import { servedPool, withNewKey } from '../calls-world.ts';
 

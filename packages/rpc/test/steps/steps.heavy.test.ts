@@ -4,7 +4,7 @@ import { until } from '@rserpool/testkit/until';
 import { describe, expect, test, vi } from 'vitest';
 import { CallError, silent } from '../../src/index.ts';
 import type { Call, ServerHook } from '../../src/index.ts';
-import { testPool } from '../../src/testing.ts';
+import { testPool } from '../sctp-test-pool.ts';
 import { deferred } from '../../../pool/src/waiting.ts';
 import { all, failureOf, servedPool, withNewKey } from '../calls-world.ts';
 

@@ -4,7 +4,7 @@ import pLimit from 'p-limit';
 import { describe, expect, test, vi } from 'vitest';
 import { silent } from '../../src/index.ts';
 import type { Call, ServerHook } from '../../src/index.ts';
-import { testPool } from '../../src/testing.ts';
+import { testPool } from '../sctp-test-pool.ts';
 import { deferred } from '../../../pool/src/waiting.ts';
 import { all, servedPool, withNewKey } from '../calls-world.ts';
 import { errorOf, servedOrder, unavailable } from '../step-support.ts';

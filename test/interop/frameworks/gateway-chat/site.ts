@@ -19,7 +19,11 @@ interface Program {
 
 /** @param around runs around each call to billing */
 export async function startSite(around: readonly ServerHook[] = []): Promise<Site> {
-  const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
+  const registrar = await Registrar.start({
+    asap: '127.0.0.1:0',
+    enrp: '127.0.0.1:0',
+    transport: 'sctp-udp',
+  });
   const env = {
     ...process.env,
     RSERPOOL_REGISTRAR: registrar.asapAddress,

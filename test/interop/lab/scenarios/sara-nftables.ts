@@ -28,7 +28,7 @@ function run(machine: Machine, line: string): CliProcess {
 }
 
 const inPool = (machine: Machine, line: string): CliProcess =>
-  run(machine, `sara ${line} --registrar ${client.address}`);
+  run(machine, `sara ${line} --transport sctp-udp --registrar ${client.address}`);
 
 /** The emulated machine is always busy, so admission must not look at the load. */
 const startDispatcher = (options: string): Promise<unknown> =>
@@ -68,7 +68,10 @@ table ip sip {
 async function callThroughKernel(virtualHost: string, serverHost: string): Promise<CliProcess> {
   // A registrar accepts only the addresses from which a server reaches it.
   const registrar = serverHost === server.address ? client.address : `[${client.ipv6}]`;
-  await run(server, `sara answer --address ${serverHost}:5060 --registrar ${registrar}`).event('ready');
+  await run(
+    server,
+    `sara answer --transport sctp-udp --address ${serverHost}:5060 --registrar ${registrar}`,
+  ).event('ready');
   await startDispatcher(`--data-plane kernel --address ${virtualHost} --media-ports ${mediaPorts}`);
   const caller = run(client, `sara call --address ${virtualHost}`);
   await caller.event('talking');
@@ -79,7 +82,9 @@ beforeEach(async () => {
   lan = new Lan();
   [client, server, dispatcher] = [lan.machine(7), lan.machine(11), lan.machine(2)];
   const { address: host, ipv6 } = client;
-  await run(client, `registrar --asap ${host} --asap [${ipv6}] --enrp ${host}`).event('ready');
+  await run(client, `registrar --transport sctp-udp --asap ${host} --asap [${ipv6}] --enrp ${host}`).event(
+    'ready',
+  );
 });
 
 afterEach(() => lan.close());

@@ -6,6 +6,7 @@ const shared = () => ({ registrars: [process.env.RSERPOOL_REGISTRAR], timing, ti
 export const registrarOptions = {
   asap: '127.0.0.1:0',
   enrp: '127.0.0.1:0',
+  transport: 'sctp-udp', // its sctp:// address selects SCTP for servers and clients too
   timing,
   timers: { keepAliveTimeoutMs: hourMs },
 };

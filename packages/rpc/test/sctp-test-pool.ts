@@ -1,0 +1,8 @@
+import { testPool as withDefaults } from '../src/testing.ts';
+
+/** `testPool` ignores the environment, so this one takes over the choice of test/support/select-sctp.ts. */
+export const testPool: typeof withDefaults = (handlers, options) =>
+  withDefaults(
+    handlers,
+    process.env['RSERPOOL_LIFELINES'] === undefined ? options : { transport: 'sctp-udp', ...options },
+  );
