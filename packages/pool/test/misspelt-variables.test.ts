@@ -46,6 +46,7 @@ test('there is no warning if the setting has a value, or the environment is not 
 test('the variables of the commands and of Kubernetes are no misspellings', () => {
   const page = readFileSync(new URL('../../../docs/reference/commands.md', import.meta.url), 'utf8');
   const names = new Set(page.match(/(?<=^ {2}(?:-\w, )?--)[\w-]+/gm));
+  names.delete('no-tls-client-certificates'); // a negation, whose variable is that of its switch
   expect(names.size).toBeGreaterThan(100);
   for (const name of [...names, 'key', 'port', 'service-host', 'registrar-port']) {
     try {

@@ -42,6 +42,10 @@ export function ignoredRegistrarText(command: string): string {
   return `'${command}' does not read RSERPOOL_REGISTRAR, and has asked this machine. Pass the registrar's host or ENRP address: rserpool ${command} HOST`;
 }
 
+/** The negation of a switch has no variable of its own. */
 function optionNamesBelow({ options, commands }: Command): string[] {
-  return [...options.map((option) => option.name()), ...commands.flatMap(optionNamesBelow)];
+  return [
+    ...options.filter(({ negate }) => !negate).map((option) => option.name()),
+    ...commands.flatMap(optionNamesBelow),
+  ];
 }

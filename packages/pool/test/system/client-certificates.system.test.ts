@@ -3,10 +3,10 @@ import { endAll, runCli, startRegistrar as startCommand } from '@rserpool/testki
 import { lacks } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest';
-import { noOpenssl, TestAuthority } from '../../cli/test/test-certificates.ts';
-import { silent } from '../src/index.ts';
-import type { NetworkOptions } from '../src/index.ts';
-import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
+import { noOpenssl, TestAuthority } from '../../../cli/test/test-certificates.ts';
+import { silent } from '../../src/index.ts';
+import type { NetworkOptions } from '../../src/index.ts';
+import { ask, echo, newUser, startElement, startRegistrar } from '../world.ts';
 
 const authority = noOpenssl === undefined ? new TestAuthority('authority') : undefined;
 const ca = authority?.certificate ?? '';
