@@ -52,6 +52,28 @@ describe.each(transportNames)('failover, over %s', (transport) => {
   );
 });
 
+test.each(transportNames)(
+  'a client of 0.8.0 takes `fail` for an exception, and keeps its commits, over %s',
+  async (transport) => {
+    const { register, open } = await startPool(transport);
+    let failureCount = 0;
+    await register('today', {
+      async serve(served) {
+        for await (const message of served) {
+          if (message.text() !== '!') await served.commit(message);
+          else served.fail({ code: 'bad-file', message: `Failure ${++failureCount}` });
+        }
+      },
+    });
+    const session = await open('0.8.0', { maxDeliveryAttempts: 2 });
+    await session.send('a', { position: 1 });
+    await expect(session.request('!', { timeoutMs: patienceMs })).rejects.toThrow(
+      /no-element.*check the servers' logs/,
+    );
+    expect([failureCount, session.position]).toEqual([2, 1]);
+  },
+);
+
 describe.each(transportNames)('key rotation, over %s', (transport) => {
   test('a client of 0.8.0 keeps its state at resumable servers with batches, whose keys change', async () => {
     const { register, open, refusals } = await startPool(transport);

@@ -101,6 +101,7 @@ export type {
   ErrorCause,
   Labels,
   ServerState,
+  SessionFailure,
   ServerStatus,
   ServiceState,
   MessageTransport,

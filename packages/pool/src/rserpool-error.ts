@@ -2,6 +2,7 @@ import { types } from 'node:util';
 import { TransportError } from '@rserpool/pool-engine';
 import type { PositionedMessage } from '@rserpool/pool-engine';
 import { messageOf } from '@rserpool/runtime';
+import type { SessionFailure } from '@rserpool/wire';
 
 /** Every `code` that an {@link RSerPoolError} can have. */
 export const ErrorCode = {
@@ -21,10 +22,12 @@ export const ErrorCode = {
   registrationRejected: 'registration-rejected',
   /** The access file, a server or a registrar does not allow it. The message says what, and to whom. */
   accessDenied: 'access-denied',
-  /** The servers refuse the state of a session, or the token of the option `from` is damaged or of another pool. */
+  /** The servers refuse the state of a session, or the token of the option `from` is damaged, or of another pool or source. */
   stateRefused: 'state-refused',
   /** `close()` could not deliver all messages. The error's `undelivered` lists them, and its `cause` says why. */
   undelivered: 'undelivered',
+  /** The server has ended the session for good, with `fail`. The error's `failure` has the server's code and message. */
+  sessionFailed: 'session-failed',
   /** There was no reply within `timeoutMs`. */
   timeout: 'timeout',
   /** The caller's AbortSignal fired (its reason is the `cause`), or the session was aborted. */
@@ -70,6 +73,8 @@ export class RSerPoolError extends Error {
   declare readonly undelivered: readonly PositionedMessage[];
   /** With the code `undelivered`: the number of further such messages, which were not kept. Otherwise 0. */
   declare readonly lostCount: number;
+  /** With the code `session-failed`: what the server has passed to `fail`. */
+  declare readonly failure?: SessionFailure;
 
   constructor(
     code: ErrorCode,

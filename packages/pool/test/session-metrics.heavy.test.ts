@@ -61,6 +61,15 @@ test('each exception of serve is counted, with or without commits', async () => 
   await until(async () => expect((await valuesOf(plain))['exceptions_total']).toBeGreaterThan(0));
 });
 
+test('a session that the server fails is counted once, and is no exception', async () => {
+  function serve(served: ServedSession): void {
+    for (const code of ['first', 'second']) served.fail({ code, message: '' });
+  }
+  const { element, open } = await startCommitPool({ probes, serve });
+  await expect((await open()).request('a')).rejects.toThrow("'first'");
+  expect(await valuesOf(element)).toMatchObject({ failed_sessions_total: 1, exceptions_total: 0 });
+});
+
 test('a server with another key counts the states that it refuses', async () => {
   const { element, addServer, open } = await startCommitPool();
   const session = await open();

@@ -64,6 +64,7 @@ export type { HandleResolution, HandleResolutionResponse } from './asap/handle-r
 export type { Registration, RegistrationResponse } from './asap/registration.ts';
 export type { ServerAnnounce } from './asap/server-announce.ts';
 export * from './asap/commit-notice.ts';
+export * from './asap/failure-notice.ts';
 export * from './asap/session-notice.ts';
 export type { DrainRequest } from './enrp/drain-request.ts';
 export type { EnrpError } from './enrp/enrp-error.ts';

@@ -1,3 +1,4 @@
+import type { SessionFailure } from '@rserpool/wire';
 import type { Message } from '../port/association.ts';
 import type { SessionElement } from './search/element-connection.ts';
 import type { SelectionFailure } from './search/element-selector.ts';
@@ -58,6 +59,8 @@ export type SessionEnd =
   | 'aborted'
   /** An element has refused the session's state, and no other has accepted it in time. */
   | 'state-refused'
+  /** The server has called `fail`. */
+  | 'session-failed'
   /** No element was found before the deadline: the reason of the last attempt. */
   | SelectionFailure;
 
@@ -74,6 +77,8 @@ export interface PositionedMessage extends Message {
 export interface SessionClosed {
   /** Why it ended. */
   readonly code: SessionEnd;
+  /** With the code 'session-failed': what the server has passed to `fail`. */
+  readonly failure?: SessionFailure;
   /**
    * Messages that were accepted for sending but not delivered, as far as the session knows; oldest first. With `resend: false`, those that
    * a failover has listed are left out.

@@ -2,6 +2,7 @@ import { servedSessionDefaults } from '@rserpool/pool-engine';
 import type { Association, CookieSeal, DownReason, Message, StateParts, Timer } from '@rserpool/pool-engine';
 import { ServedCommitSession } from '@rserpool/pool-engine/internal';
 import { AsyncContext, type Inbox } from '@rserpool/runtime';
+import type { SessionFailure } from '@rserpool/wire';
 import { formatThrown } from '../format-thrown.ts';
 import { applicationMessage, incomingMessages, outgoingMessage } from '../messages/application-message.ts';
 import type { ApplicationMessage } from '../messages/application-message.ts';
@@ -81,7 +82,7 @@ export class CommitServing implements ServingMode {
         this.#endLoop('closed-by-server');
         session.restored.onRefused(reason);
       },
-      onSealFailed: (thrown) => this.#fail(thrown, 'cookies threw'),
+      onSealFailed: (thrown) => this.#onException(thrown, 'cookies threw'),
       onResealFailed: (thrown) => session.log.write('error', 'cookies threw', formatThrown(thrown)),
       onMessage: (received) => {
         const message = applicationMessage(received);
@@ -153,7 +154,7 @@ export class CommitServing implements ServingMode {
   }
 
   onListenerFailed(thrown: unknown, listener: string): void {
-    if (!this.#isEndOfSession(thrown)) this.#fail(thrown, 'listener threw', { listener });
+    if (!this.#isEndOfSession(thrown)) this.#onException(thrown, 'listener threw', { listener });
   }
 
   async send(message: Message): Promise<void> {
@@ -203,6 +204,18 @@ export class CommitServing implements ServingMode {
   reject(): void {
     if (!this.engine.hasEnded) this.#endLoop('closed-by-server');
     this.engine.reject();
+  }
+
+  fail(failure: SessionFailure): void {
+    const { log, settings } = this.#session;
+    if (this.engine.hasEnded) {
+      log.failureNotDelivered(failure);
+      return;
+    }
+    this.#endLoop('closed-by-server');
+    this.engine.failForGood(failure);
+    log.sessionFailed(failure);
+    if (settings.metrics !== undefined) settings.metrics.failedSessionCount++;
   }
 
   close(): Promise<ServedSessionClosed> {
@@ -265,7 +278,7 @@ export class CommitServing implements ServingMode {
     try {
       await this.#serve?.();
     } catch (thrown) {
-      if (!this.#isEndOfSession(thrown)) this.#fail(thrown, 'serve threw');
+      if (!this.#isEndOfSession(thrown)) this.#onException(thrown, 'serve threw');
     }
     this.#isServing = false;
     this.finishClose();
@@ -331,7 +344,7 @@ export class CommitServing implements ServingMode {
     return thrown instanceof RSerPoolError ? thrown.code === ErrorCode.closed : thrown.name === 'AbortError';
   }
 
-  #fail(thrown: unknown, event: string, fields: { readonly listener?: string } = {}): void {
+  #onException(thrown: unknown, event: string, fields: { readonly listener?: string } = {}): void {
     if (!this.engine.hasEnded) this.#endLoop('aborted');
     this.engine.fail();
     this.#session.log.write('error', event, formatThrown(thrown), fields);

@@ -112,6 +112,12 @@ export class PlainServing implements ServingMode {
     throw new RSerPoolError(ErrorCode.invalidArgument, text);
   }
 
+  fail(): never {
+    const text =
+      "fail: only a session with commits can be ended for good; set 'commits: true' in PoolElement.register, or send a reply that makes your client close";
+    throw new RSerPoolError(ErrorCode.invalidArgument, text);
+  }
+
   reject(): void {
     this.finishClose();
     this.engine.reject();

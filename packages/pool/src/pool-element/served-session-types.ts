@@ -5,7 +5,7 @@ import type { OrUndefined } from '../options/check-options.ts';
 export type ServedSessionEndReason =
   /** The client has closed the session gracefully, so all of its messages to this server have arrived. */
   | 'closed'
-  /** The server has closed or rejected the session, as in a drain. The client may continue at another server. */
+  /** The server has closed, rejected or failed the session. Except after `fail`, the client may continue at another server. */
   | 'closed-by-server'
   /** One side has aborted the session. */
   | 'aborted'

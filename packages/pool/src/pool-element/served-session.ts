@@ -9,7 +9,7 @@ import type {
 } from '@rserpool/pool-engine';
 import { AsyncContext, EventDispatcher } from '@rserpool/runtime';
 import { WireEncodeError } from '@rserpool/wire';
-import type { PoolElementParameter } from '@rserpool/wire';
+import type { PoolElementParameter, SessionFailure } from '@rserpool/wire';
 import { addressText } from '../network/address.ts';
 import { checkSendOptions, outgoingMessage } from '../messages/application-message.ts';
 import type { ApplicationMessage, SendOptions } from '../messages/application-message.ts';
@@ -17,6 +17,7 @@ import type { OrUndefined } from '../options/check-options.ts';
 import { toWirePolicy, withPolicy } from '../options/policy.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { deferred } from '../waiting.ts';
+import { checkedFailure } from './checked-failure.ts';
 import { CommitServing } from './commit-serving.ts';
 import { PlainServing } from './plain-serving.ts';
 import { RestoredState } from './restored-state.ts';
@@ -299,6 +300,30 @@ export class ServedSession
    */
   reject(): void {
     this.#mode.reject();
+  }
+
+  /**
+   * Ends the session for good, and tells the client why; this needs the option `commits`. Use it for input that no server could accept.
+   * Earlier commits count, later ones are dropped, and the loop ends. The client tries no other server. It gets an `RSerPoolError` with
+   * the code `session-failed`, whose `failure` has your code and message.
+   *
+   * Call it before you commit the last message, since a client that is closing does not wait for more.
+   * @param error Any error or object with a `code` of up to 100 bytes and a `message`, which is cut after 4,096 bytes. Nothing else is sent.
+   * @throws `RSerPoolError` with the code `invalid-argument`, for a wrong argument or with `commits: false`.
+   * @example
+   * ```ts
+   * import type { ServedSession } from 'rserpool';
+   *
+   * export async function serve(session: ServedSession): Promise<void> {
+   *   for await (const message of session) {
+   *     if (!message.text().includes(',')) return session.fail({ code: 'bad-file', message: 'The file is not CSV.' });
+   *     await session.commit(message);
+   *   }
+   * }
+   * ```
+   */
+  fail(error: SessionFailure): void {
+    this.#mode.fail(checkedFailure(error));
   }
 
   /**

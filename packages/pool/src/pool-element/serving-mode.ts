@@ -9,6 +9,7 @@ import type {
   StateParts,
 } from '@rserpool/pool-engine';
 import type { EventDispatcher, Inbox } from '@rserpool/runtime';
+import type { SessionFailure } from '@rserpool/wire';
 import type { ApplicationMessage } from '../messages/application-message.ts';
 import type { OrUndefined } from '../options/check-options.ts';
 import type { Deferred } from '../waiting.ts';
@@ -65,6 +66,7 @@ export interface ServingMode {
   saveState(state: Uint8Array | OrUndefined<Partial<StateParts>>): void;
   commit(messages: ApplicationMessage | readonly ApplicationMessage[], options: CommitOptions): Promise<void>;
   reject(): void;
+  fail(failure: SessionFailure): void;
   close(): Promise<ServedSessionClosed>;
   returnQueue?(): void;
   finishClose(): void;

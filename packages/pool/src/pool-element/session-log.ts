@@ -1,8 +1,11 @@
 import type { LogLevel, ServedSessionOptions } from '@rserpool/pool-engine';
-import { poolHandleText } from '@rserpool/wire';
+import { poolHandleText, printable } from '@rserpool/wire';
+import type { SessionFailure } from '@rserpool/wire';
 import type { ServedSessionEndReason } from './served-session-types.ts';
 
 type ServerSettings = Pick<ServedSessionOptions, 'host' | 'poolHandle'>;
+
+const maxLoggedFailureLength = 1_000;
 
 const uncommittedAdvice = {
   returned:
@@ -62,6 +65,15 @@ export class SessionLog {
     if (count > 0) this.write('warn', 'messages not committed', text);
   }
 
+  sessionFailed(failure: SessionFailure): void {
+    this.write('warn', 'session failed', `'serve' has ended the session with ${failureText(failure)}`);
+  }
+
+  failureNotDelivered(failure: SessionFailure): void {
+    const text = `session.fail was called after the session had ended here, so the client does not get ${failureText(failure)}; call it before you commit the last message`;
+    this.#warnOnce('failure not delivered', text);
+  }
+
   stateNotDelivered(): void {
     const text =
       "a state did not reach the client, because it was saved too long after the server's close, or a reply was dropped; the next server continues from an earlier state. Save after each message, and give 'drain' and 'processingTimeoutMs' more time";
@@ -107,4 +119,9 @@ export class SessionLog {
     (this.#logged ??= new Set()).add(event);
     this.write('warn', event, text);
   }
+}
+
+/** The message can quote what the client has sent. */
+function failureText({ code, message }: SessionFailure): string {
+  return printable(`'${code}': ${message.slice(0, maxLoggedFailureLength)}`);
 }

@@ -25,6 +25,7 @@ export class SessionMetrics {
   readonly refusedStates = new LabelCounter('reason', refusedStateReasons);
   commitCount = 0;
   exceptionCount = 0;
+  failedSessionCount = 0;
   readonly #host: Host;
   /** The longest wait for a commit among the sessions that have ended recently. */
   #endedWait = { lastedMs: 0, keptUntilMs: -Infinity };
@@ -63,6 +64,12 @@ export class SessionMetrics {
       'exceptions_total',
       "Exceptions of the option 'serve' or 'cookies', or of a session's listeners; only with the message API",
       () => this.exceptionCount,
+    );
+    registry.add(
+      'counter',
+      'failed_sessions_total',
+      'Sessions that it has ended for good with session.fail; only with the message API',
+      () => this.failedSessionCount,
     );
     registry.add(
       'counter',

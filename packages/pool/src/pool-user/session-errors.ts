@@ -1,5 +1,7 @@
 import type { SessionClosed } from '@rserpool/pool-engine';
 import type { LossCause } from '@rserpool/pool-engine/internal';
+import { printable } from '@rserpool/wire';
+import type { SessionFailure } from '@rserpool/wire';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { obstacleError } from '../waiting.ts';
 import type { Obstacle } from '../waiting.ts';
@@ -52,17 +54,24 @@ export function sessionClosed(what: string): RSerPoolError {
   );
 }
 
+/** The server's code is not the error's, so that it cannot be mistaken for one of the library, such as `timeout`. */
+function sessionFailed(what: string, failure: SessionFailure): RSerPoolError {
+  const text = `${what}: the server has ended the session with '${printable(failure.code)}': ${printable(failure.message)}`;
+  return Object.assign(new RSerPoolError(ErrorCode.sessionFailed, text), { failure });
+}
+
 export function inUse(what: string, why: string): RSerPoolError {
   return new RSerPoolError(ErrorCode.inUse, `${what}: ${why}: use either \`request\` or \`for await\``);
 }
 
 export function closedError(
-  { code }: SessionClosed,
+  { code, failure }: SessionClosed,
   what: string,
   obstacle: Obstacle,
   signal: AbortSignal | undefined,
 ): RSerPoolError | undefined {
   if (code === 'closed') return undefined;
+  if (failure !== undefined) return sessionFailed(what, failure);
   if (code === 'aborted')
     return new RSerPoolError(ErrorCode.aborted, `${what}: the session was aborted`, {
       cause: signal?.reason,

@@ -13,6 +13,9 @@ export const chainPool = 'chains';
 /** Above the transports' send buffers. */
 const largeReplyBytes = 70_000;
 
+/** One in this many sessions ends with a fatal message, unless it is calm. */
+const fatalSessionPeriod = 10;
+
 const optionsOf = {
   /** Must deliver everything, whatever happens. */
   patient: { maxDeliveryAttempts: Infinity, commitTimeoutMs: Infinity },
@@ -39,6 +42,8 @@ export class ChainClient {
   readonly #engine: CommitSessionEngine;
   readonly #ledger = new ChainLedger((invariant, what) => this.violation(invariant, what));
   readonly #plan: ReturnType<typeof planOf>;
+  /** The id of the session's last message, if that is fatal. */
+  readonly #fatalId: number | undefined;
 
   constructor(user: UserProcess, options: ChainClientOptions) {
     const { kind, draw, counts } = options;
@@ -46,6 +51,8 @@ export class ChainClient {
     this.#user = user;
     this.#options = options;
     this.#plan = planOf(draw);
+    const endsFatally = kind !== 'calm' && counts.sessions % fatalSessionPeriod === 0;
+    this.#fatalId = endsFatally ? this.#plan.messageCount : undefined;
     const ignore = (): void => undefined;
     this.#engine = new CommitSessionEngine(
       {
@@ -143,9 +150,11 @@ export class ChainClient {
     const { batchSize, replyShare, maxMessageBytes } = this.#plan;
     const isPoison = kind === 'impatient' && draw.chance(0.003);
     const replyBytes = draw.chance(0.02) ? largeReplyBytes : 1;
+    const id = this.#ledger.entries.length + 1;
+    const drawnKind = isPoison ? 'poison' : draw.oneOf('write', 'write', 'write', 'read');
     const link: Link = {
-      id: this.#ledger.entries.length + 1,
-      kind: isPoison ? 'poison' : draw.oneOf('write', 'write', 'write', 'read'),
+      id,
+      kind: id === this.#fatalId ? 'fatal' : drawnKind,
       batchSize,
       replyBytes: draw.chance(replyShare) ? replyBytes : 0,
     };
@@ -155,16 +164,27 @@ export class ChainClient {
     return entry;
   }
 
-  #onClosed({ code, undelivered }: SessionClosed): void {
+  #onClosed({ code, failure, undelivered }: SessionClosed): void {
     const { kind, counts, onEnd } = this.#options;
     const { committed, uncommitted } = this.#ledger.checkEnd(this.#state, undelivered);
     const isAllowed = code === 'closed' ? uncommitted === 0 : kind === 'impatient';
-    if (!isAllowed)
+    if (code === 'session-failed') this.#checkFailure(failure, uncommitted);
+    else if (!isAllowed)
       this.violation('all-is-delivered', `it ended as '${code}' with ${uncommitted} uncommitted messages`);
     counts.committed += committed;
     counts.undelivered += undelivered.length;
-    if (code !== 'closed' && code !== 'aborted') counts.givenUp++;
+    if (code === 'session-failed') counts.failedSessions++;
+    else if (code !== 'closed' && code !== 'aborted') counts.givenUp++;
     onEnd();
+  }
+
+  /** The server has committed all messages before the fatal one. */
+  #checkFailure(failure: SessionClosed['failure'], uncommitted: number): void {
+    if (failure?.message === String(this.#fatalId) && uncommitted <= 1) return;
+    this.violation(
+      'failure-follows-commits',
+      `it got ${JSON.stringify(failure)} with ${uncommitted} uncommitted messages`,
+    );
   }
 }
 

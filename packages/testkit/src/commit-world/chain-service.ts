@@ -85,6 +85,7 @@ class ChainServer {
       this.#isWorking = false;
       if (item === 'end') this.#finish();
       else if (item.kind === 'poison') this.engine.fail();
+      else if (item.kind === 'fatal') this.#failForGood(item);
       else this.#process(item);
       this.#work();
     });
@@ -95,6 +96,12 @@ class ChainServer {
     this.#chain = extended(this.#chain, link);
     if (link.id % 16 === 0) this.engine.send({ ...encode(link), payloadProtocolId: noteProtocolId });
     if (this.#batch.push(link) >= link.batchSize || link.replyBytes > 0) this.#commit(link);
+  }
+
+  #failForGood({ id }: Link): void {
+    const last = this.#batch.at(-1);
+    if (last !== undefined) this.#commit(last);
+    this.engine.failForGood({ code: 'fatal', message: String(id) });
   }
 
   #finish(): void {

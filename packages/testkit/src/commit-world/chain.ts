@@ -5,8 +5,8 @@ import type { Message } from '@rserpool/pool-engine';
 export interface Link {
   /** Counts the messages of a session, from 1. */
   readonly id: number;
-  /** A 'read' leaves the state as it is, and 'poison' makes every server fail. */
-  readonly kind: 'write' | 'read' | 'poison';
+  /** A 'read' leaves the state as it is, 'poison' makes every server fail, and 'fatal' makes it end the session for good. */
+  readonly kind: 'write' | 'read' | 'poison' | 'fatal';
   /** The server commits if it now has this many uncommitted messages. */
   readonly batchSize: number;
   /** Above 0, the server commits at once, with a {@link Reply} of at least this size. */
@@ -61,6 +61,8 @@ export const noCommitCounts = {
   failovers: 0,
   failoversInClose: 0,
   givenUp: 0,
+  /** Sessions that a server has ended for good. */
+  failedSessions: 0,
 } as const;
 
 export type CommitCounts = Record<keyof typeof noCommitCounts, number>;

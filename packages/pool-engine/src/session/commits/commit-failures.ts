@@ -110,7 +110,7 @@ export class CommitFailures {
     const causes: Partial<Record<LinkEnd, string>> = {
       'commit-timeout': commitProblems.timeout(commitTimeoutMs),
       failed:
-        "'serve' has thrown, so check the servers' logs. Retry temporary errors inside 'serve'. To skip a bad message that can never succeed, commit it",
+        "'serve' has thrown, so check the servers' logs. Retry temporary errors inside 'serve'. To skip a bad message that can never succeed, commit it; to end the session with a reason, call session.fail",
       aborted: `${commitProblems.aborted}. ${advice}`,
       lost: `the last connection was lost; the network has dropped it, or the server's process or machine has stopped. ${advice}`,
       silent: `the last server was silent for ${silenceTimeoutMs} ms (silenceTimeoutMs); 'serve' may have waited for a database or for a full batch, or the server was blocked or cut off. Raise that option above the longest such wait, or remove it`,

@@ -4,6 +4,7 @@ import type {
   AsapMessage,
   BusinessCard,
   SessionCommit,
+  SessionFailure,
   SessionHello,
   SessionReceipt,
   SessionWelcome,
@@ -24,7 +25,7 @@ import {
   noticeMessage,
 } from '../session-notices.ts';
 import type { SessionEngineOptions } from '../session-options.ts';
-import { commitNoticeMessage, noticeOf } from './commit-message.ts';
+import { commitNoticeMessage, failureOf, noticeOf } from './commit-message.ts';
 
 /** A commit of which all parts have arrived. */
 export interface Commit {
@@ -70,6 +71,8 @@ export interface CommitLinkOwner {
   onCommit(commit: Commit): void;
   /** A message that belongs to no commit. */
   onMessage(message: Message): void;
+  /** The server has ended the session for good. The link then ends too. */
+  onFailure(failure: SessionFailure): void;
   onBusinessCard(card: BusinessCard, isFirst: boolean): void;
   onWritable(): void;
   onProgress(direction: ProgressDirection): void;
@@ -254,7 +257,7 @@ export class CommitLink implements AssociationHandler {
     else if (this.agreedAtMs === undefined && notice?.type === 'receipt') this.leave('rejected');
     else if (this.#isGreeting || this.#partial !== undefined) this.#onUnexpected();
     else if (notice?.type === 'commit') this.#collect(notice);
-    else if (notice?.type === 'receipt') this.#onReceipt(notice);
+    else if (notice?.type === 'receipt') this.#onReceipt(notice, failureOf(message));
     else this.#onUnexpected();
   }
 
@@ -303,7 +306,7 @@ export class CommitLink implements AssociationHandler {
     if (this.#state.name === 'resuming') this.#agree();
   }
 
-  #onReceipt({ status }: SessionReceipt): void {
+  #onReceipt({ status }: SessionReceipt, failure: SessionFailure | undefined): void {
     if (status === 'closing') {
       this.#state = { name: 'half-closed' };
       this.#control.send(noticeMessage({ type: 'closing-ack' }));
@@ -311,6 +314,7 @@ export class CommitLink implements AssociationHandler {
       const { host, closeTimeoutMs } = this.#options;
       this.#ignoreRest(status === 'failed' ? 'failed' : 'closed');
       this.#timer = host.setTimer(closeTimeoutMs, () => this.association.abort());
+      if (failure !== undefined) this.#owner.onFailure(failure);
     }
   }
 }

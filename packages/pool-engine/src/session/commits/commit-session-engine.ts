@@ -1,3 +1,4 @@
+import type { SessionFailure } from '@rserpool/wire';
 import type { Message, NetworkPath, ProgressDirection } from '../../port/association.ts';
 import type { Timer } from '../../port/host.ts';
 import { TransportError } from '../../port/transport-error.ts';
@@ -96,6 +97,8 @@ export class CommitSessionEngine {
   #link: CommitLink | undefined;
   #failover: { readonly event: FailoverStarted; readonly noticedAtMs: number } | undefined;
   #problem: string | undefined;
+  /** Defined once a server has ended the session for good. */
+  #failure: SessionFailure | undefined;
   /** How the session lost its server. Undefined once it has the next one. */
   #departure: LinkEnd | undefined;
   /** True from the start with a saved session until a server has accepted that. */
@@ -292,6 +295,7 @@ export class CommitSessionEngine {
       onAgreed: () => this.#onAgreed(link),
       onCommit: (commit) => this.#onCommit(link, commit),
       onMessage: (message) => this.#onMessage(message),
+      onFailure: (failure) => this.#onFailure(failure),
       onBusinessCard: (card, isFirst) => {
         if (this.#search.followBusinessCard(card) && isFirst) selector.prepare(poolHandle);
       },
@@ -384,6 +388,12 @@ export class CommitSessionEngine {
   #noteSignOfLife(): void {
     this.#silenceWatchdog.heard();
     if (this.#log.length === 0) this.#renewSearch();
+  }
+
+  /** It also overrides a close that was complete, since the server may commit the last message and then fail. */
+  #onFailure(failure: SessionFailure): void {
+    this.#failure = failure;
+    this.#beginEnd('session-failed');
   }
 
   #countReceived({ data }: Message): void {
@@ -564,7 +574,8 @@ export class CommitSessionEngine {
     this.#phase = { name: 'closed' };
     this.#search.end();
     this.#closeWatchdog?.stop();
-    this.#handler.onClosed({ code, undelivered: this.#log.takeUndelivered() });
+    const failure = this.#failure;
+    this.#handler.onClosed({ code, undelivered: this.#log.takeUndelivered(), ...(failure && { failure }) });
   }
 }
 

@@ -1,5 +1,12 @@
-import { CauseCode } from '@rserpool/wire';
-import type { AsapMessage, PoolElementParameter, SessionHello, SessionWelcome } from '@rserpool/wire';
+import { CauseCode, causeOfFailure, causeOfNotice } from '@rserpool/wire';
+import type {
+  AsapError,
+  AsapMessage,
+  PoolElementParameter,
+  SessionFailure,
+  SessionHello,
+  SessionWelcome,
+} from '@rserpool/wire';
 import { PayloadProtocol } from '../../port/association.ts';
 import type { Association, AssociationHandler, Message, ProgressDirection } from '../../port/association.ts';
 import type { DownReason } from '../../port/channel.ts';
@@ -211,6 +218,13 @@ export class ServedCommitSession implements AssociationHandler {
     this.#end('failed', receipt('failed'));
   }
 
+  /** Delivers the commits so far, and makes the client end the session instead of trying another server. */
+  failForGood(failure: SessionFailure): void {
+    // A client of 0.8.0 reads only the first cause, so it gives up after `maxDeliveryAttempts`.
+    const { causes } = receipt('failed');
+    this.#end('rejected', { type: 'error', causes: [...causes, causeOfFailure(failure)] });
+  }
+
   reject(code: number = CauseCode.lackOfResources): void {
     this.#end('rejected', { type: 'error', causes: [{ code, data: new Uint8Array(0) }] });
   }
@@ -411,6 +425,6 @@ export class ServedCommitSession implements AssociationHandler {
   }
 }
 
-function receipt(status: 'closing' | 'closed' | 'failed'): AsapMessage {
-  return noticeMessage({ type: 'receipt', status, readCounts: new Map() });
+function receipt(status: 'closing' | 'closed' | 'failed'): AsapError {
+  return { type: 'error', causes: [causeOfNotice({ type: 'receipt', status, readCounts: new Map() })] };
 }
