@@ -11,13 +11,20 @@ export interface OrderJob {
   orderId: string;
 }
 
-export const pool = new Pool({ connectionString: env.DATABASE_URL });
+// Without these limits, a connection that falls silent in a database failover would block its query for ever.
+const connection = {
+  connectionString: env.DATABASE_URL,
+  connectionTimeoutMillis: 10_000,
+  query_timeout: 30_000,
+};
+
+export const pool = new Pool(connection);
 // An 'error' event without a listener would end the process. Each client logs its own, whether idle or in use.
 pool.on('connect', (client) => client.on('error', console.error));
 pool.on('error', () => undefined);
 
 export const boss = new PgBoss({
-  connectionString: env.DATABASE_URL,
+  ...connection,
   schedule: false,
   // How often pg-boss looks for the jobs of dead workers. Its default is a minute.
   superviseIntervalSeconds: 2,
