@@ -116,11 +116,11 @@ test('a server can commit the start of a batch, and fail at the rest', async () 
 });
 
 test('a draining server can fail a session that it has begun to close', async () => {
-  const hasRead = deferred();
+  const hasRead = deferred<string>();
   const { open, element, addServer } = await startCommitPool({
     async serve(served) {
       served.on('drain', () => void served.close());
-      for await (const _message of served) hasRead.resolve();
+      for await (const message of served) hasRead.resolve(message.text());
       served.fail(failure);
     },
   });
