@@ -3,21 +3,35 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { DatabaseError, Pool } from 'pg';
 import { PoolElement, type ServedSession } from 'rserpool';
 
-const database = new Pool({ connectionString: process.env['DATABASE_URL'], connectionTimeoutMillis: 5_000 });
+const database = new Pool({
+  connectionString: process.env['DATABASE_URL'],
+  connectionTimeoutMillis: 5_000,
+  // A failover can leave connections silent. After this time, the query fails and the pool drops its connection.
+  query_timeout: 10_000,
+  // That does not stop the statement, so without this, retries would pile up behind a lock.
+  statement_timeout: 9_000,
+});
 database.on('error', (error) => console.error(`An idle database connection failed: ${error.message}`));
 
 // A batch can run twice, so its rows may exist. The sum includes them, because the state does not yet.
+// A row that exists with other values comes from another file.
 const insert = `
   WITH batch AS (SELECT * FROM json_populate_recordset(NULL::readings, $1)),
-       inserted AS (INSERT INTO readings SELECT * FROM batch ON CONFLICT DO NOTHING)
-  SELECT sum(watt_hours) FROM batch`;
+       conflicts AS (SELECT line FROM batch JOIN readings USING (device, line) WHERE batch <> readings),
+       inserted AS (INSERT INTO readings SELECT * FROM batch WHERE NOT EXISTS (TABLE conflicts) ON CONFLICT DO NOTHING)
+  SELECT coalesce(sum(watt_hours), 0)::float8 AS "wattHours", (SELECT min(line) FROM conflicts) AS "conflictingLine"
+  FROM batch`;
 
-/** Returns the rows' watt hours. It retries an outage until the session ends. */
-async function store(rows: object[], signal: AbortSignal): Promise<number> {
+interface Stored {
+  wattHours: number;
+  conflictingLine: number | null;
+}
+
+/** Retries an outage until the session ends. */
+async function store(rows: object[], signal: AbortSignal): Promise<Stored> {
   for (;;) {
     try {
-      const result = await database.query<{ sum: string | null }>(insert, [JSON.stringify(rows)]);
-      return Number(result.rows[0]?.sum ?? 0);
+      return (await database.query(insert, [JSON.stringify(rows)])).rows[0];
     } catch (error) {
       // The SQLSTATE classes 22 and 23 are invalid data and violated constraints.
       const isBadData = error instanceof DatabaseError && /^2[23]/.test(error.code ?? '');
@@ -42,7 +56,12 @@ async function serve(session: ServedSession): Promise<void> {
   for await (const batch of session.batches({ maxMessages: 100, maxWaitMs: 20 })) {
     const texts = batch.map((message) => message.text());
     const rows = texts.filter((text) => text !== 'totals').map(rowOf);
-    totals.wattHours += await store(rows, session.signal);
+    const { wattHours, conflictingLine } = await store(rows, session.signal);
+    if (conflictingLine !== null) {
+      const message = `Line ${conflictingLine} of this device is stored with other values. Upload a new file under a new device name.`;
+      return session.fail({ code: 'other-file', message });
+    }
+    totals.wattHours += wattHours;
     totals.count += rows.length;
     const reply = texts.at(-1) === 'totals' ? `${totals.count} readings, ${totals.wattHours} Wh` : undefined;
     await session.commit(batch, { state: Buffer.from(JSON.stringify(totals)), reply });

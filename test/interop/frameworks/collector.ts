@@ -1,4 +1,5 @@
-// Runs examples/collector with Debian's PostgreSQL, through poison messages, SIGKILL of the client and of a server, and a database outage.
+// Runs examples/collector with Debian's PostgreSQL, through poison messages, SIGKILL of the client and of a server, a database outage, and a database
+// that falls silent.
 // No clock decides: an open transaction holds the key of one row, so the upload waits there until the failure has happened.
 import assert from 'node:assert/strict';
 import { execFileSync, execSync, spawn } from 'node:child_process';
@@ -16,6 +17,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { createRequire } from 'node:module';
+import { connect as connectSocket, createServer } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -101,6 +104,32 @@ async function blockedServer(line: number): Promise<string> {
 runPostgresTool('initdb', '--no-sync', '-A', 'trust', '-U', 'postgres', '-E', 'UTF8');
 startDatabase();
 await query(readFileSync(join(example, 'schema.sql'), 'utf8'));
+
+/** The servers' open connections to the database, which pass through a relay, and the relay's own connection for each. */
+const relayed = new Map<Socket, Socket>();
+const relay = createServer((server) => {
+  const database = connectSocket(join(folder, '.s.PGSQL.5432'));
+  relayed.set(server, database);
+  server.pipe(database).pipe(server);
+  database.on('error', () => server.destroy());
+  server.on('error', () => server.destroy());
+  server.on('close', () => {
+    relayed.delete(server);
+    database.destroy();
+  });
+});
+await once(relay.listen(0, '127.0.0.1').unref(), 'listening');
+const relayUrl = `postgres://postgres@127.0.0.1:${(relay.address() as AddressInfo).port}/postgres`;
+
+/** As in a failover, the open connections carry nothing any more, and new ones work. @returns the silent ones */
+function silenceConnections(): Socket[] {
+  for (const [server, database] of relayed) {
+    database.unpipe(server).destroy();
+    server.unpipe(database).resume();
+  }
+  return [...relayed.keys()];
+}
+
 const command = fileURLToPath(new URL('../../../packages/cli/bin/rserpool.js', import.meta.url));
 execFileSync(process.execPath, [command, 'keys', '--pool', 'readings'], { cwd: folder });
 const credential = (role: string) => join(folder, 'keys', role);
@@ -115,7 +144,7 @@ function start(role: 'server' | 'client', name: string, ...args: string[]) {
     cwd: example,
     env: {
       ...process.env,
-      DATABASE_URL: databaseUrl,
+      DATABASE_URL: relayUrl,
       PGAPPNAME: name,
       RSERPOOL_REGISTRAR: registrar.asapAddress,
       RSERPOOL_CREDENTIAL: credential(role),
@@ -199,6 +228,30 @@ console.log('a later run adds only an appended line');
 allRows.push(rowOf(5_001));
 appendFileSync(path, textOf(rowOf(5_001)));
 await checkUpload(startClient());
+
+console.log('the database falls silent during a query, and the servers give up those connections');
+const hold = await holdLine(5_002);
+allRows.push(rowOf(5_002));
+appendFileSync(path, textOf(rowOf(5_002)));
+client = startClient();
+await blockedServer(5_002);
+const silent = silenceConnections();
+await hold.end();
+await checkUpload(client);
+await until(() => silent.every(({ closed }) => closed));
+
+console.log('a replaced file is refused by its token, and without that by the server');
+const [original, token] = [readFileSync(path), readFileSync(`${path}.token`)];
+writeFileSync(path, '{"sensor":"new","watt_hours":1}\n'.repeat(6_000));
+for (const refusal of [/the token belongs to another source/, /'other-file': Line 2 /]) {
+  client = startClient();
+  assert.equal(await client.end(), 1);
+  assert.match(client.stderr, refusal);
+  rmSync(`${path}.token`);
+}
+assert.deepEqual(await query("SELECT FROM readings WHERE sensor = 'new' AND line > 1"), []);
+writeFileSync(path, original);
+writeFileSync(`${path}.token`, token);
 
 console.log('a damaged token stops the client, and stays as it is');
 const damaged = readFileSync(`${path}.token`, 'utf8').slice(0, -5);
