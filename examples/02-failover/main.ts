@@ -4,10 +4,10 @@ import { PoolElement, PoolUser, Registrar } from 'rserpool';
 import type { ServedSession } from 'rserpool';
 
 async function serve(session: ServedSession): Promise<void> {
-  let total = session.state ? Number(Buffer.from(session.state).toString()) : 0;
+  let total = Number(session.state?.text() ?? 0);
   for await (const message of session) {
     total += Number(message.text());
-    await session.commit(message, { state: Buffer.from(`${total}`), reply: `${total} apples` });
+    await session.commit(message, { state: `${total}`, reply: `${total} apples` });
   }
 }
 

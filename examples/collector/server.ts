@@ -48,9 +48,7 @@ function rowOf(text: string): object {
 }
 
 async function serve(session: ServedSession): Promise<void> {
-  const totals = session.state
-    ? JSON.parse(Buffer.from(session.state).toString())
-    : { version: 1, count: 0, wattHours: 0 };
+  const totals = session.state ? JSON.parse(session.state.text()) : { version: 1, count: 0, wattHours: 0 };
   if (totals.version !== 1) return session.reject(); // a newer server may be able to read it
 
   for await (const batch of session.batches({ maxMessages: 100, maxWaitMs: 20 })) {
@@ -64,7 +62,7 @@ async function serve(session: ServedSession): Promise<void> {
     totals.wattHours += wattHours;
     totals.count += rows.length;
     const reply = texts.at(-1) === 'totals' ? `${totals.count} readings, ${totals.wattHours} Wh` : undefined;
-    await session.commit(batch, { state: Buffer.from(JSON.stringify(totals)), reply });
+    await session.commit(batch, { state: JSON.stringify(totals), reply });
   }
 }
 

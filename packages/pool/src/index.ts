@@ -24,7 +24,8 @@ export { Session } from './pool-user/session.ts';
 export type { SessionEvents } from './pool-user/session.ts';
 export type { RequestOptions, SessionOptions, SessionSendOptions } from './pool-user/session-options.ts';
 export type { ApplicationMessage, SendOptions } from './messages/application-message.ts';
-export type { DeriveState } from './messages/state-parts.ts';
+export type { DeriveState, SavedState } from './messages/state-parts.ts';
+export type { PartsWithText, StateBytes } from './messages/state-text.ts';
 
 // A registrar inside the application.
 export { Registrar } from './registrar/registrar.ts';

@@ -283,7 +283,7 @@ describe('mistakes', () => {
       [[], { reply: 'x' }, /a reply needs a message/],
       [first, state, /commit: expected/],
       [first, { stat: state }, /stat/],
-      [first, { state: 'x' }, /Uint8Array/],
+      [first, { state: 7 }, /Uint8Array/],
       [first, { state: { privat: state } }, /Uint8Array/],
       [first, { state: { private: Buffer.alloc(70_000) } }, /got 70000 bytes/],
       [first, { state: Buffer.alloc(70_000) }, /got 70000 bytes/],

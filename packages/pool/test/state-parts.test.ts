@@ -89,7 +89,7 @@ describe('a state in parts', () => {
 
   it.each([
     [() => expect.fail('bad frame'), /deriveState threw: .*bad frame/],
-    [() => Promise.resolve(title), /result of deriveState: expected a Uint8Array or undefined/],
+    [() => Promise.resolve(title), /result of deriveState: expected a string or Uint8Array/],
     [() => new Uint8Array(65_000), /expected what fits into a cookie of 64 KiB, got 65000 bytes/],
   ])('ends the session rather than continue at the wrong place (%#)', async (derive, error) => {
     const { session, served, save } = await start(derive as DeriveState);
@@ -101,9 +101,9 @@ describe('a state in parts', () => {
   it('refuses what could not be restored', async () => {
     const { served } = await start();
     const saving = (state: unknown) => (): void => served().saveState(state as StateParts);
-    for (const state of [{ privat: title }, {}, 'text', undefined, [1], new ArrayBuffer(1)])
-      expect(saving(state)).toThrow('expected a Uint8Array, or the parts private, immutable and public');
-    expect(saving({ public: 7 })).toThrow('session state, public part: expected a Uint8Array');
+    for (const state of [{ privat: title }, {}, 7, undefined, [1], new ArrayBuffer(1)])
+      expect(saving(state)).toThrow('a Uint8Array, or the parts private, immutable and public');
+    expect(saving({ public: 7 })).toThrow('session state, public part: expected a string or Uint8Array');
     expect(saving({ public: new Uint8Array(70_000) })).toThrow('64 KiB, got 70000 bytes');
     const keyless = await start(undefined, 'plain');
     expect(() => keyless.served().saveState({ private: title })).toThrow(

@@ -9,8 +9,9 @@ import type {
 } from '@rserpool/pool-engine';
 import { applicationMessage } from './application-message.ts';
 import type { ApplicationMessage } from './application-message.ts';
-import { check, wrongArgument } from '../options/check-options.ts';
-import type { OrUndefined } from '../options/check-options.ts';
+import { encodeState, withText } from './state-text.ts';
+import type { PartsWithText } from './state-text.ts';
+import { wrongArgument } from '../options/check-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 
 /**
@@ -20,11 +21,16 @@ import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
  * @param parts as they are before this message
  * @returns the new public part, or undefined to keep it
  */
-export type DeriveState = (message: ApplicationMessage, parts: ReadableParts) => Uint8Array | undefined;
+export type DeriveState = (
+  message: ApplicationMessage,
+  parts: PartsWithText<ReadableParts>,
+) => Uint8Array | string | undefined;
+
+/** What a server saves: bytes, a string that is stored as UTF-8, or parts of either kind. An empty string is a state too. */
+export type SavedState =
+  Uint8Array | string | { readonly [Name in keyof StateParts]?: Uint8Array | string | undefined };
 
 const partNames = ['private', 'immutable', 'public'];
-const noBytes = new Uint8Array(0);
-const bytes = check('a Uint8Array', isBytes);
 
 /** Also those of another realm, as under Jest. */
 export function isBytes(value: unknown): value is Uint8Array {
@@ -32,17 +38,26 @@ export function isBytes(value: unknown): value is Uint8Array {
 }
 
 /** A misspelt part would be lost at the next failover. @throws RSerPoolError invalid-argument */
-export function checkedState(given: Uint8Array | OrUndefined<Partial<StateParts>>): Uint8Array | StateParts {
-  if (isBytes(given)) return given;
-  const entries = Object.entries(Object(given) as object);
-  if (entries.length === 0 || entries.some(([name]) => !partNames.includes(name)))
-    throw wrongArgument('session state', 'a Uint8Array, or the parts private, immutable and public', given);
-  for (const [name, part] of entries) if (part !== undefined) bytes(part, `session state, ${name} part`);
+export function checkedState(given: SavedState): Uint8Array | StateParts {
+  if (typeof given === 'string' || isBytes(given)) return checkedBytes(given, 'session state');
+  const names = Object.keys(Object(given) as object);
+  if (names.length === 0 || names.some((name) => !partNames.includes(name))) {
+    const expected =
+      'a string such as JSON.stringify(state), a Uint8Array, or the parts private, immutable and public';
+    throw wrongArgument('session state', expected, given);
+  }
+  const { private: privatePart = '', immutable = '', public: publicPart = '' } = given;
   return {
-    private: given.private ?? noBytes,
-    immutable: given.immutable ?? noBytes,
-    public: given.public ?? noBytes,
+    private: checkedBytes(privatePart, 'session state, private part'),
+    immutable: checkedBytes(immutable, 'session state, immutable part'),
+    public: checkedBytes(publicPart, 'session state, public part'),
   };
+}
+
+function checkedBytes(given: unknown, name: string): Uint8Array {
+  if (isBytes(given)) return given;
+  if (typeof given === 'string') return encodeState(given, name);
+  throw wrongArgument(name, 'a string or Uint8Array', given);
 }
 
 /**
@@ -76,8 +91,13 @@ function stateTooLarge(sizeBytes: number): RSerPoolError {
 }
 
 /** The originals are views of the cookie, which an application that writes into them would spoil. */
-export function copyOfParts(parts: ReadableParts | undefined): ReadableParts | undefined {
-  return parts && { immutable: new Uint8Array(parts.immutable), public: new Uint8Array(parts.public) };
+export function copyOfParts(parts: ReadableParts | undefined): PartsWithText<ReadableParts> | undefined {
+  return (
+    parts && {
+      immutable: withText(new Uint8Array(parts.immutable)),
+      public: withText(new Uint8Array(parts.public)),
+    }
+  );
 }
 
 /** @returns why the cookie could not be brought up to date */
@@ -95,6 +115,10 @@ export function fillInDerived(
     return new RSerPoolError(ErrorCode.invalidArgument, `deriveState threw: ${String(cause)}`, { cause });
   }
   if (derived === undefined) return undefined;
-  if (!isBytes(derived)) return wrongArgument('result of deriveState', 'a Uint8Array or undefined', derived);
-  return cookie.fillIn(derived) ? undefined : stateTooLarge(derived.length);
+  try {
+    const bytes = checkedBytes(derived, 'result of deriveState');
+    return cookie.fillIn(bytes) ? undefined : stateTooLarge(bytes.length);
+  } catch (thrown) {
+    return RSerPoolError.from(thrown);
+  }
 }

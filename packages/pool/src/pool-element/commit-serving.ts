@@ -7,8 +7,9 @@ import { formatThrown } from '../format-thrown.ts';
 import { applicationMessage, incomingMessages, outgoingMessage } from '../messages/application-message.ts';
 import type { ApplicationMessage } from '../messages/application-message.ts';
 import { checkedState, isBytes, sendState } from '../messages/state-parts.ts';
+import type { SavedState } from '../messages/state-parts.ts';
 import { checkOptions } from '../options/check-options.ts';
-import type { Checks, OrUndefined } from '../options/check-options.ts';
+import type { Checks } from '../options/check-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { deferred } from '../waiting.ts';
 import type { Deferred } from '../waiting.ts';
@@ -170,7 +171,7 @@ export class CommitServing implements ServingMode {
   }
 
   /** A checkpoint. It must not include a message that the next server would get again. */
-  saveState(given: Uint8Array | OrUndefined<Partial<StateParts>>): void {
+  saveState(given: SavedState): void {
     const state = checkedState(given);
     const takenCount = this.#readCount - (this.#batches?.withheldCount ?? 0);
     if (takenCount > this.#order.committedCount)

@@ -1,18 +1,12 @@
 import { ServedSession as ServedSessionEngine } from '@rserpool/pool-engine';
-import type {
-  Association,
-  DownReason,
-  Message,
-  ServedSessionHandler,
-  StateParts,
-} from '@rserpool/pool-engine';
+import type { Association, DownReason, Message, ServedSessionHandler } from '@rserpool/pool-engine';
 import { type Inbox, LateSends } from '@rserpool/runtime';
 import { formatThrown } from '../format-thrown.ts';
 import { applicationMessage, incomingMessages } from '../messages/application-message.ts';
 import type { ApplicationMessage } from '../messages/application-message.ts';
 import { SendQueue } from '../messages/send-queue.ts';
 import { checkedState, isBytes, sendState } from '../messages/state-parts.ts';
-import type { OrUndefined } from '../options/check-options.ts';
+import type { SavedState } from '../messages/state-parts.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { deferred, waitAtMost } from '../waiting.ts';
 import type { ServedSessionClosed, ServedSessionEndReason } from './served-session-types.ts';
@@ -94,7 +88,7 @@ export class PlainServing implements ServingMode {
     return Promise.resolve();
   }
 
-  saveState(given: Uint8Array | OrUndefined<Partial<StateParts>>): void {
+  saveState(given: SavedState): void {
     this.#session.restored.onSaved();
     const state = checkedState(given);
     sendState(state, () => (isBytes(state) ? this.engine.sendCookie(state) : this.engine.sendParts(state)));

@@ -1,5 +1,7 @@
 import type { CookieOrigin, StateParts, StateRefusal } from '@rserpool/pool-engine';
 import type { EventDispatcher } from '@rserpool/runtime';
+import { withText } from '../messages/state-text.ts';
+import type { PartsWithText, StateBytes } from '../messages/state-text.ts';
 import type { ServedSessionEvents } from './served-session-types.ts';
 
 interface StateOwner {
@@ -16,8 +18,8 @@ interface StateOwner {
  */
 export class RestoredState {
   readonly #owner: StateOwner;
-  #bytes: Uint8Array | undefined;
-  #parts: StateParts | undefined;
+  #bytes: StateBytes | undefined;
+  #parts: PartsWithText<StateParts> | undefined;
   #wasReadByGetter = false;
   #wasReplaced = false;
 
@@ -25,26 +27,29 @@ export class RestoredState {
     this.#owner = owner;
   }
 
-  readBytes(): Uint8Array | undefined {
+  readBytes(): StateBytes | undefined {
     this.#wasReadByGetter ||= this.#bytes !== undefined;
     return this.#bytes;
   }
 
-  readParts(): StateParts | undefined {
+  readParts(): PartsWithText<StateParts> | undefined {
     this.#wasReadByGetter ||= this.#parts !== undefined;
     return this.#parts;
   }
 
   /** Lets the getters return the state before its event is emitted. */
   preset(bytes: Uint8Array, parts: StateParts | undefined): void {
-    this.#bytes = bytes;
-    this.#parts = parts;
+    this.#bytes = withText(bytes);
+    this.#parts = parts && {
+      private: withText(parts.private),
+      immutable: withText(parts.immutable),
+      public: withText(parts.public),
+    };
   }
 
   onRestored(bytes: Uint8Array, origin: CookieOrigin | undefined, parts: StateParts | undefined): void {
-    this.#bytes = bytes;
-    this.#parts = parts;
-    this.#owner.events.emitAndRetain('state', [bytes, origin], (wasHeard) => {
+    this.preset(bytes, parts);
+    this.#owner.events.emitAndRetain('state', [withText(bytes), origin], (wasHeard) => {
       if (this.#wasReadByGetter && !wasHeard) this.#owner.onListenerSkipped();
       return this.#isCurrent(wasHeard);
     });

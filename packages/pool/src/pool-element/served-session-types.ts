@@ -1,5 +1,6 @@
-import type { CookieOrigin, DownReason, Message, StateParts, StateRefusal } from '@rserpool/pool-engine';
-import type { OrUndefined } from '../options/check-options.ts';
+import type { CookieOrigin, DownReason, Message, StateRefusal } from '@rserpool/pool-engine';
+import type { SavedState } from '../messages/state-parts.ts';
+import type { StateBytes } from '../messages/state-text.ts';
 
 /** How a session has ended at its server. */
 export type ServedSessionEndReason =
@@ -26,7 +27,7 @@ export interface ServedSessionClosed {
  */
 export interface ServedSessionEvents {
   /** The session comes from another element, which saved this state. Emitted before any message, but an async listener is not awaited; see also `state` and `stateParts`. */
-  state: [state: Uint8Array, origin: CookieOrigin | undefined];
+  state: [state: StateBytes, origin: CookieOrigin | undefined];
   /** Without commits: the client's state cannot be trusted, so the session has been rejected. With commits, `serve` is not called then. */
   'state-refused': [reason: StateRefusal];
   /** The element is shutting down: close the session, or finish soon. A long job should save a last checkpoint. */
@@ -38,10 +39,10 @@ export interface ServedSessionEvents {
 /** Options of {@link ServedSession.commit}. */
 export interface CommitOptions {
   /**
-   * The session's state, up to 65,452 bytes. It must include the messages that are committed so far, with this call, and no later ones.
+   * The session's state, as a string or bytes, up to 65,452 bytes. It must include the messages that are committed so far, with this call, and no later ones.
    * It can have three parts, as in {@link ServedSession.saveState}. Default: the client keeps the previous state.
    */
-  readonly state?: Uint8Array | OrUndefined<Partial<StateParts>> | undefined;
+  readonly state?: SavedState | undefined;
   /** Answers the last of the messages. It resolves the client's `request`, or else reaches its `for await` loop. Default: no reply. */
   readonly reply?: Uint8Array | string | undefined;
 }

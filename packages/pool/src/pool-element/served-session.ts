@@ -13,7 +13,8 @@ import type { PoolElementParameter, SessionFailure } from '@rserpool/wire';
 import { addressText } from '../network/address.ts';
 import { checkSendOptions, outgoingMessage } from '../messages/application-message.ts';
 import type { ApplicationMessage, SendOptions } from '../messages/application-message.ts';
-import type { OrUndefined } from '../options/check-options.ts';
+import type { SavedState } from '../messages/state-parts.ts';
+import type { PartsWithText, StateBytes } from '../messages/state-text.ts';
 import { toWirePolicy, withPolicy } from '../options/policy.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { deferred } from '../waiting.ts';
@@ -45,10 +46,10 @@ export type * from './served-session-types.ts';
  * import { PoolElement, type ServedSession } from 'rserpool';
  *
  * async function serve(session: ServedSession): Promise<void> {
- *   let total = session.state ? Number(Buffer.from(session.state).toString()) : 0;
+ *   let total = Number(session.state?.text() ?? 0);
  *   for await (const message of session) {
  *     total += Number(message.text());
- *     await session.commit(message, { state: Buffer.from(`${total}`), reply: `${total}` });
+ *     await session.commit(message, { state: `${total}`, reply: `${total}` });
  *   }
  * }
  *
@@ -165,10 +166,10 @@ export class ServedSession
   }
 
   /**
-   * The state that the previous element saved; undefined if the session began here. It is set before `serve` is called,
-   * or with `commits: false` before the first message arrives. Neither `commit` nor `saveState` changes it.
+   * The state that the previous element saved; undefined if the session began here. Read a string with `state.text()`. It is set before
+   * `serve` is called, or with `commits: false` before the first message arrives. Neither `commit` nor `saveState` changes it.
    */
-  get state(): Uint8Array | undefined {
+  get state(): StateBytes | undefined {
     return this.#restored.readBytes();
   }
 
@@ -176,7 +177,7 @@ export class ServedSession
    * The restored state, if the previous server saved it in parts. The client can replace the public part, so validate it like any input.
    * `state` is then the private part.
    */
-  get stateParts(): StateParts | undefined {
+  get stateParts(): PartsWithText<StateParts> | undefined {
     return this.#restored.readParts();
   }
 
@@ -246,11 +247,11 @@ export class ServedSession
    * import { PoolElement, type ServedSession } from 'rserpool';
    *
    * async function serve(session: ServedSession): Promise<void> {
-   *   let count = session.state ? Number(Buffer.from(session.state).toString()) : 0;
+   *   let count = Number(session.state?.text() ?? 0);
    *   for await (const batch of session.batches({ maxMessages: 100, maxWaitMs: 200 })) {
    *     console.log(batch.map((message) => message.text())); // runs again after a failover, unless it was committed
    *     count += batch.length;
-   *     await session.commit(batch, { state: Buffer.from(`${count}`) });
+   *     await session.commit(batch, { state: `${count}` });
    *   }
    * }
    *
@@ -275,7 +276,7 @@ export class ServedSession
    * @throws `RSerPoolError` with the code `invalid-argument`: if a message that the loop has yielded is not committed yet (pass the state
    * to {@link commit} then), if the state does not fit into a cookie (65,464 bytes), or if it needs a state key and the server has none.
    */
-  saveState(state: Uint8Array | OrUndefined<Partial<StateParts>>): void {
+  saveState(state: SavedState): void {
     this.#mode.saveState(state);
   }
 

@@ -6,12 +6,11 @@ import type {
   ServedSession as ServedSessionEngine,
   ServedSessionHandler,
   ServedSessionOptions,
-  StateParts,
 } from '@rserpool/pool-engine';
 import type { EventDispatcher, Inbox } from '@rserpool/runtime';
 import type { SessionFailure } from '@rserpool/wire';
 import type { ApplicationMessage } from '../messages/application-message.ts';
-import type { OrUndefined } from '../options/check-options.ts';
+import type { SavedState } from '../messages/state-parts.ts';
 import type { Deferred } from '../waiting.ts';
 import type { RestoredState } from './restored-state.ts';
 import type {
@@ -63,7 +62,7 @@ export interface ServingMode {
   reseal?(previous: CookieSeal | undefined): void;
   onListenerFailed(thrown: unknown, listener: string): void;
   send(message: Message): Promise<void>;
-  saveState(state: Uint8Array | OrUndefined<Partial<StateParts>>): void;
+  saveState(state: SavedState): void;
   commit(messages: ApplicationMessage | readonly ApplicationMessage[], options: CommitOptions): Promise<void>;
   reject(): void;
   fail(failure: SessionFailure): void;
