@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { PoolElement, PoolUser, Registrar } from 'rserpool';
-import type { ServedSession, StateParts } from 'rserpool';
+import type { ServedSession } from 'rserpool';
 
 const film = fileURLToPath(new URL('../05-run/film.mp4', import.meta.url));
 const [, program = '', file = film, registrarAddress, elementId] = process.argv;
@@ -27,23 +27,24 @@ else {
 
 async function serve(session: ServedSession): Promise<void> {
   // A listener that comes from another server brings its state. A new one asks for a title.
-  if (session.stateParts !== undefined) return play(session, session.stateParts);
+  const parts = session.stateParts;
+  if (parts !== undefined) return play(session, parts.private.text(), parts.immutable.text(), parts.public);
   for await (const title of session) {
-    const parts = { private: Buffer.from('account 4711'), immutable: title.data, public: position(0) };
-    await session.commit(title, { state: parts });
-    return play(session, parts);
+    const state = { private: 'account 4711', immutable: title.text(), public: position(0) };
+    await session.commit(title, { state });
+    return play(session, state.private, state.immutable, state.public);
   }
 }
 
-async function play(session: ServedSession, parts: StateParts): Promise<void> {
-  const media = library.get(Buffer.from(parts.immutable).toString());
+async function play(session: ServedSession, account: string, title: string, from: Uint8Array): Promise<void> {
+  const media = library.get(title);
   // The public part is input: the listener may have written anything into it.
-  const start = parts.public.length === positionBytes ? Buffer.from(parts.public).readUInt32BE() : Infinity;
+  const start = from.length === positionBytes ? Buffer.from(from).readUInt32BE() : Infinity;
   if (media === undefined || start > media.length) {
     session.reject();
     return;
   }
-  console.log(`server ${elementId} plays from byte ${start} for ${Buffer.from(parts.private).toString()}`);
+  console.log(`server ${elementId} plays from byte ${start} for ${account}`);
   const frameBytes = Math.min(Math.ceil(media.length / frames), 65_536);
   for (let at = start; at < media.length; at += frameBytes) {
     await session.send(Buffer.concat([position(at), media.subarray(at, at + frameBytes)]));
