@@ -69,7 +69,7 @@ export class RSerPoolError extends Error {
   override readonly name = 'RSerPoolError';
   /** What went wrong, for programs. */
   readonly code: ErrorCode;
-  /** With the code `undelivered`: the messages that were not delivered, oldest first. Otherwise empty. */
+  /** In an error of `close`: the messages that were not delivered, oldest first. Otherwise empty. */
   declare readonly undelivered: readonly PositionedMessage[];
   /** With the code `undelivered`: the number of further such messages, which were not kept. Otherwise 0. */
   declare readonly lostCount: number;
@@ -79,7 +79,12 @@ export class RSerPoolError extends Error {
   constructor(
     code: ErrorCode,
     message: string,
-    options?: { cause?: unknown; undelivered?: readonly PositionedMessage[]; lostCount?: number },
+    options?: {
+      cause?: unknown;
+      undelivered?: readonly PositionedMessage[];
+      lostCount?: number;
+      failure?: SessionFailure;
+    },
   ) {
     super(`[${code}] ${message}`, options);
     this.code = code;
@@ -88,6 +93,7 @@ export class RSerPoolError extends Error {
       undelivered: { value: options?.undelivered ?? [] },
       lostCount: { value: options?.lostCount ?? 0 },
     });
+    if (options?.failure !== undefined) this.failure = options.failure;
     texts.set(this, message);
   }
 

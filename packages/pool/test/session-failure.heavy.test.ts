@@ -67,6 +67,13 @@ test('close reports it, with the undelivered messages', async () => {
   await expect(session.close()).rejects.toMatchObject({ ...failed, undelivered: [{ position: 1 }] });
 });
 
+test("the client's close reports it for a session that nobody has closed", async () => {
+  const { open, user } = await startCommitPool({ serve: (served) => served.fail(failure) });
+  const session = await open();
+  await until(() => session.state.phase === 'closed');
+  await expect(user.close()).rejects.toMatchObject(failed);
+});
+
 test('close reports it even if the server has just committed the last message', async () => {
   const { open } = await startCommitPool({
     async serve(served) {

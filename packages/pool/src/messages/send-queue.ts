@@ -4,6 +4,8 @@ import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 interface Waiting {
   /** Undefined if the engine has accepted the message and the caller only waits for room. */
   readonly message: Message | undefined;
+  /** The message of the send, whether or not the engine has accepted it. */
+  readonly original: Message;
   resolve(): void;
   reject(error: RSerPoolError): void;
 }
@@ -34,7 +36,9 @@ export class SendQueue {
       return Promise.reject(this.#end);
     }
     const waitFor = (left: Message | undefined): Promise<void> =>
-      new Promise((resolve, reject) => this.#waiting.push({ message: left, resolve, reject }));
+      new Promise((resolve, reject) =>
+        this.#waiting.push({ message: left, original: message, resolve, reject }),
+      );
     if (this.#waiting.at(-1)?.message !== undefined) return waitFor(message);
     const result = this.#offer(message);
     if (result instanceof RSerPoolError) return Promise.reject(result);
@@ -84,7 +88,10 @@ export class SendQueue {
     }
   }
 
-  /** Nothing more can be sent. Sends that the engine had refused fail, unless they were handed over and delivered. */
+  /**
+   * Nothing more can be sent. Sends that the engine had refused fail, unless they were handed over and delivered. After a
+   * server's `fail`, so do those that wait for room with an undelivered message.
+   */
   end(
     error: RSerPoolError = new RSerPoolError(
       ErrorCode.closed,
@@ -95,7 +102,8 @@ export class SendQueue {
     this.#end = error;
     const failed = new Set([...undelivered, ...this.#waiting.map(({ message }) => message)]);
     for (const waiting of [...this.#handedOver.splice(0), ...this.#waiting.splice(0)]) {
-      const hasFailed = waiting.message !== undefined && failed.has(waiting.message);
+      const message = error.failure === undefined ? waiting.message : waiting.original;
+      const hasFailed = message !== undefined && failed.has(message);
       if (hasFailed) this.#onEndReported?.();
       if (hasFailed) waiting.reject(error);
       else waiting.resolve();

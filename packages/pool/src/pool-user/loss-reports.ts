@@ -4,7 +4,7 @@ import { ErrorCode, RSerPoolError, textWithoutCode } from '../rserpool-error.ts'
 /** A client keeps the undelivered messages of this many sessions that were never closed, and counts those of further ones. */
 const maxListedSessions = 8;
 
-/** The messages that a session has not delivered by its end. */
+/** The messages that a session has not delivered by its end. There may be none if its server has called `fail`. */
 export interface Loss {
   /** The pool, as errors name it. */
   readonly what: string;
@@ -23,8 +23,12 @@ export function lossText(loss: Loss): string {
   return `${subject} not delivered. Cause: ${cause}`;
 }
 
+/** The error of `close`. A server's `fail` keeps its code, since timing decides whether `send` or `close` reports it. */
 export function undeliveredError(loss: Loss): RSerPoolError {
   const { what, undelivered, lostCount, cause } = loss;
+  const { failure } = cause;
+  if (failure !== undefined)
+    return new RSerPoolError(cause.code, textWithoutCode(cause), { failure, undelivered, lostCount });
   const text = `${what}: ${lossText(loss)}. To handle this, catch the error of close(); its 'undelivered' lists the messages`;
   return new RSerPoolError(ErrorCode.undelivered, text, { cause, undelivered, lostCount });
 }

@@ -57,7 +57,7 @@ export function sessionClosed(what: string): RSerPoolError {
 /** The server's code is not the error's, so that it cannot be mistaken for one of the library, such as `timeout`. */
 function sessionFailed(what: string, failure: SessionFailure): RSerPoolError {
   const text = `${what}: the server has ended the session with '${printable(failure.code)}': ${printable(failure.message)}`;
-  return Object.assign(new RSerPoolError(ErrorCode.sessionFailed, text), { failure });
+  return new RSerPoolError(ErrorCode.sessionFailed, text, { failure });
 }
 
 export function inUse(what: string, why: string): RSerPoolError {
