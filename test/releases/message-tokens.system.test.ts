@@ -40,7 +40,7 @@ const exchange = async (session: Session, state: string): Promise<string> => (aw
 test("a plain token opens with cookies: 'plain', and with a key after sealToken", async () => {
   const plain = await resume(tokens.plain, { cookies: 'plain' });
   const sealed = await resume(sealToken(tokens.plain, { pool: 'letters', key }), {});
-  for (const session of [plain, sealed]) expect([session.position, await exchange(session, '')]).toEqual([3, 'abc']);
+  for (const session of [plain, sealed]) expect([session.position, await exchange(session, '?')]).toEqual([3, 'abc']);
 });
 
 test("beside RSERPOOL_KEY, a credential's key opens its tokens and still encrypts", async () => {
@@ -49,10 +49,10 @@ test("beside RSERPOOL_KEY, a credential's key opens its tokens and still encrypt
   writeFileSync(join(folder, 'server/state.key'), tokens.credentialKey);
   const session = await resume(tokens.credential, {}, folder);
   expect(await exchange(session, 'next')).toBe('abc');
-  expect(await exchange(await resume(session.save(), { key: tokens.credentialKey }), '')).toBe('next');
+  expect(await exchange(await resume(session.save(), { key: tokens.credentialKey }), '?')).toBe('next');
 
   const ofVariable = sealToken(tokens.plain, { pool: 'letters', key });
-  expect(await exchange(await resume(ofVariable, {}, folder), '')).toBe('abc');
+  expect(await exchange(await resume(ofVariable, {}, folder), '?')).toBe('abc');
 });
 
 test('the largest signed state resumes, gets a new key, and is saved again encrypted', async () => {
@@ -70,6 +70,6 @@ test('the largest signed state resumes, gets a new key, and is saved again encry
     [session.save(), next],
   ] as const) {
     const resealed = (await resume(from, { cookies: keysOf(7, 8) })).save();
-    expect(await exchange(await resume(resealed, { cookies: keysOf(8) }), '')).toBe(state);
+    expect(await exchange(await resume(resealed, { cookies: keysOf(8) }), '?')).toBe(state);
   }
 });

@@ -52,6 +52,7 @@ test('every command rejects --compatibility with its upgrade step, and hides it'
 test.each([
   ['registrar', '--max-bad-reports', '5'],
   ['decode', '--profile', 'rsplib'],
+  ['serve', '--cookie-encrypt', 'ping-pong'],
 ])('%s rejects %s', async (command, flag, value) => {
   expect(await runHere([command, flag, value])).toMatchObject(rejection(flag));
 });
