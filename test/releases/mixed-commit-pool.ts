@@ -90,10 +90,15 @@ export async function startPool(transport: Transport) {
   }
 
   /** Each session has a client of its own. */
-  async function open(version: Version, options: SessionOptions = {}): Promise<Session> {
-    const user = new libraries[version].PoolUser(network);
+  async function open(
+    version: Version,
+    options: SessionOptions = {},
+    clientLog = today.silent,
+  ): Promise<Session> {
+    const user = new libraries[version].PoolUser({ ...network, log: clientLog });
     onTestFinished(() => user.close());
-    const limits = { timeoutMs: patienceMs, connectTimeoutMs: patienceMs, commitTimeoutMs: patienceMs };
+    const commitTimeoutMs = options.commits === false ? undefined : patienceMs;
+    const limits = { timeoutMs: patienceMs, connectTimeoutMs: patienceMs, commitTimeoutMs };
     const session = await user.openSession('letters', { commits: true, ...limits, ...options });
     onTestFinished(() => session.abort());
     return session;

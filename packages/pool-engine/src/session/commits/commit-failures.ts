@@ -28,6 +28,7 @@ export const consequencesOf: Readonly<Record<LinkEnd, Consequences>> = {
   requested: { reason: 'requested', isFailure: false, isReported: false },
   rejected: { reason: 'rejected', isFailure: false, isReported: false },
   'state-refused': { reason: 'rejected', isFailure: false, isReported: false },
+  'state-misread': { reason: 'misbehaved', isFailure: false, isReported: false },
   'not-resumable': { reason: 'rejected', isFailure: false, isReported: false },
   'no-parts': { reason: 'rejected', isFailure: false, isReported: false },
   'no-commits': { reason: 'rejected', isFailure: false, isReported: false },

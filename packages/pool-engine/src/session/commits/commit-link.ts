@@ -14,6 +14,7 @@ import type { Association, AssociationHandler, Message, ProgressDirection } from
 import type { DownReason } from '../../port/channel.ts';
 import type { Timer } from '../../port/host.ts';
 import { ControlChannel } from '../control-channel.ts';
+import { wasMisread } from '../cookies/misread-cookie.ts';
 import { decodeParted } from '../cookies/parted-cookie-format.ts';
 import type { ElementConnection, SessionElement } from '../search/element-connection.ts';
 import type { FailoverReason } from '../session-handler.ts';
@@ -49,6 +50,8 @@ export type LinkEnd =
   | 'failed'
   /** The server has not accepted the cookie. */
   | 'state-refused'
+  /** The server has taken the sealed cookie for a plain state. */
+  | 'state-misread'
   /** The session comes from a token, and the server does not resume such sessions. */
   | 'not-resumable'
   /** The session's state is in parts, and the server would restore only one of them. */
@@ -113,6 +116,7 @@ export class CommitLink implements AssociationHandler {
   #state: State = { name: 'greeting' };
   /** The commit whose cookie or reply is still to come. */
   #partial: { readonly notice: SessionCommit; readonly cookie: Uint8Array | undefined } | undefined;
+  #hasNewState = false;
   #isCongested = false;
   #cardCount = 0;
 
@@ -301,6 +305,14 @@ export class CommitLink implements AssociationHandler {
     const lacksPart = (notice.hasCookie && cookie === undefined) || (notice.hasReply && reply === undefined);
     this.#partial = lacksPart ? { notice, cookie } : undefined;
     if (lacksPart) return;
+    const isEmpty = notice.count === 0 && notice.isCheckpoint !== true;
+    if (cookie !== undefined && !isEmpty && !this.#hasNewState) {
+      this.#hasNewState = true;
+      if (this.#start.cookie !== undefined && wasMisread(this.#start.cookie, cookie)) {
+        this.leave('state-misread');
+        return;
+      }
+    }
     this.#owner.onCommit({ count: notice.count, cookie, reply, isCheckpoint: notice.isCheckpoint === true });
     // The owner has left unless the commit was empty, since no message was sent yet.
     if (this.#state.name === 'resuming') this.#agree();

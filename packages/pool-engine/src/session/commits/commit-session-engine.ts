@@ -4,6 +4,7 @@ import type { Timer } from '../../port/host.ts';
 import { TransportError } from '../../port/transport-error.ts';
 import { CloseWatchdog } from '../close-watchdog.ts';
 import { CookieStore } from '../cookies/cookie-store.ts';
+import { misreadCookieText } from '../cookies/misread-cookie.ts';
 import { StateRefusals, stateRefusedText } from '../cookies/state-refusals.ts';
 import type { ElementConnection } from '../search/element-connection.ts';
 import { ElementSearch } from '../search/element-search.ts';
@@ -139,7 +140,8 @@ export class CommitSessionEngine {
 
   /** Why the session makes no progress or has given up, if the cause has to do with commits. */
   get problem(): string | undefined {
-    if (this.isStateRefused) return stateRefusedText;
+    if (this.isStateRefused)
+      return this.#departure === 'state-misread' ? misreadCookieText : stateRefusedText;
     const greetingEnd = this.#link?.greetingEnd;
     return this.#problem ?? (greetingEnd && this.#greetingProblem(greetingEnd));
   }
@@ -149,9 +151,11 @@ export class CommitSessionEngine {
     return this.#departure && departureProblems[this.#departure];
   }
 
-  /** Whether the session lacks a server since one has refused its cookie. */
+  /** Whether the session lacks a server since one has refused or misread its cookie. */
   get isStateRefused(): boolean {
-    return this.#refusals.isRefused && this.#activeLink === undefined;
+    return (
+      this.#departure === 'state-misread' || (this.#refusals.isRefused && this.#activeLink === undefined)
+    );
   }
 
   get position(): SessionPosition | undefined {
@@ -455,8 +459,12 @@ export class CommitSessionEngine {
     return end === 'no-welcome' && this.#isPoolKnown ? commitProblems.slowServer : greetingProblems[end];
   }
 
-  /** @returns false if the session must end, since no server has accepted its state in time */
+  /** @returns false if the session must end, since a server has misread its state, or none has accepted it in time */
   #noteVerdict({ element: { elementId }, agreedAtMs }: CommitLink, end: LinkEnd): boolean {
+    if (end === 'state-misread') {
+      this.#departure = end;
+      return false; // each further attempt could repeat the server's work with a wrong state
+    }
     const { openTimeoutMs } = this.#options;
     const limitMs = this.#isResuming && openTimeoutMs !== Infinity ? openTimeoutMs : undefined;
     if (end === 'state-refused') this.cookie.onRefused(elementId);

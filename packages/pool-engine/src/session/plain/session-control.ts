@@ -2,6 +2,7 @@ import type { AsapError, AsapMessage, BusinessCard, SessionWelcome } from '@rser
 import { asapMessages } from '@rserpool/wire';
 import { ControlChannel } from '../control-channel.ts';
 import { CookieStore } from '../cookies/cookie-store.ts';
+import { misreadCookieText, wasMisread } from '../cookies/misread-cookie.ts';
 import type { ElementConnection } from '../search/element-connection.ts';
 import { ElementLink } from './element-link.ts';
 import type { ElementSearch } from '../search/element-search.ts';
@@ -27,6 +28,8 @@ export class SessionControl {
   readonly #owner: SessionControlOwner;
   /** Returns to the cookie that the current element was sent. Undefined if it was sent none. */
   #restoreEchoedCookie: (() => void) | undefined;
+  /** The cookie that the current element was sent, until that element saves a state. */
+  #unansweredCookie: Uint8Array | undefined;
 
   constructor(options: Required<SessionEngineOptions>, search: ElementSearch, owner: SessionControlOwner) {
     this.cookies = new CookieStore(options.host, options.maxCookieBytes);
@@ -51,7 +54,7 @@ export class SessionControl {
 
   /** Sends what must precede the application's messages. @returns whether that included a cookie */
   introduce(link: ElementLink): boolean {
-    this.#restoreEchoedCookie = undefined;
+    this.#restoreEchoedCookie = this.#unansweredCookie = undefined;
     if (!link.hasControlChannel) return false;
     const { poolHandle, usesNotices } = this.#options;
     const { elementId } = link.connection.element;
@@ -59,6 +62,7 @@ export class SessionControl {
     const { cookie } = this.cookies;
     if (cookie === undefined) return false;
     link.echoCookie(cookie);
+    this.#unansweredCookie = cookie;
     this.#restoreEchoedCookie = this.cookies.snapshot();
     return true;
   }
@@ -74,6 +78,11 @@ export class SessionControl {
   /** A closing session stores cookies too, because its close may have to continue at another element. */
   #onCookie(link: ElementLink, cookie: Uint8Array): void {
     link.answered();
+    if (this.#unansweredCookie !== undefined && wasMisread(this.#unansweredCookie, cookie)) {
+      const { elementId } = link.connection.element;
+      this.#options.host.log('error', 'state misread', { text: misreadCookieText, elementId });
+    }
+    this.#unansweredCookie = undefined;
     const isStored = this.cookies.store(cookie);
     if (this.#owner.isClosing()) return;
     this.#search.succeeded();
