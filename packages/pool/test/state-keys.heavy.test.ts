@@ -81,7 +81,10 @@ describe('a server without a key', () => {
     async (options) => {
       if ('environment' in options) vi.stubEnv('RSERPOOL_KEY', key);
       const { open, warnings } = await startPool(options);
-      await expect((await open()).request('a')).rejects.toThrow();
+      await expect((await open()).request('a')).rejects.toMatchObject({
+        code: 'session-failed',
+        failure: { code: 'no-state-key', message: expect.stringContaining('RSERPOOL_KEY') as unknown },
+      });
       expect(warnings.get('serve threw')).toMatch(/set RSERPOOL_KEY.*cookies: 'plain'/);
     },
   );

@@ -15,6 +15,7 @@ import { deferred } from '../waiting.ts';
 import type { Deferred } from '../waiting.ts';
 import { Batches } from './batches.ts';
 import { CommitOrder } from './commit-order.ts';
+import { MissingStateKeyError } from './missing-state-key.ts';
 import type {
   BatchOptions,
   CommitOptions,
@@ -347,7 +348,8 @@ export class CommitServing implements ServingMode {
 
   #onException(thrown: unknown, event: string, fields: { readonly listener?: string } = {}): void {
     if (!this.engine.hasEnded) this.#endLoop('aborted');
-    this.engine.fail();
+    if (thrown instanceof MissingStateKeyError) this.engine.failForGood(MissingStateKeyError.failure);
+    else this.engine.fail();
     this.#session.log.write('error', event, formatThrown(thrown), fields);
     this.#session.hooks.onError?.(thrown);
   }

@@ -4,6 +4,7 @@ import { sealedHeaderOf } from '@rserpool/pool-engine/internal';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { cookieKeysCheck, cookieSeal } from './cookie-keys.ts';
 import type { CookieKeys } from './cookie-keys.ts';
+import { MissingStateKeyError } from './missing-state-key.ts';
 import type { PoolElementOptions } from './pool-element-options.ts';
 import { StateKeySource } from './state-key-source.ts';
 import { noKey } from './state-key-text.ts';
@@ -62,10 +63,7 @@ const onlyPlainCookies: CookieSeal = {
 /** A server needs no key until it saves a state. */
 function keylessSeal(pool: string, source: StateKeySource): CookieSeal {
   const seal = (): never => {
-    throw invalidArgument(
-      `key: pool '${pool}' encrypts the state that its clients hold, so all its servers need the same secret key. ${source.advice}. ` +
-        "For RSPLIB, or while the pool has servers or tokens of 0.8.0 without keys, set cookies: 'plain' instead; clients can then read and forge their state",
-    );
+    throw new MissingStateKeyError(pool, source.advice);
   };
   return {
     seal,

@@ -39,7 +39,7 @@ export interface ServedSessionEvents {
 /** Options of {@link ServedSession.commit}. */
 export interface CommitOptions {
   /**
-   * The session's state, as a string or bytes, up to 65,452 bytes. It must include the messages that are committed so far, with this call, and no later ones.
+   * The session's state, as a string or bytes, up to 65,464 bytes. It must include the messages that are committed so far, with this call, and no later ones.
    * It can have three parts, as in {@link ServedSession.saveState}. Default: the client keeps the previous state.
    */
   readonly state?: SavedState | undefined;
