@@ -44,7 +44,7 @@ export const sections: readonly Section[] = [
     introduction: `\`serve(pool, handlers, options)\` also takes the options of ${sharedBy('server')}. The handlers are a class, whose fields are the state of a session, or an object, which has no sessions.`,
     types: ['ServeOptions'],
     first:
-      'methods key context inputs around maxConcurrentCalls maxQueuedCalls drainTimeoutMs signals exitAfterDrain once migrate maxTokenAgeMs',
+      'methods key context inputs around maxConcurrentCalls maxQueuedCalls drainTimeoutMs once migrate maxTokenAgeMs',
   },
   {
     heading: '## Every server',
@@ -52,7 +52,7 @@ export const sections: readonly Section[] = [
       'Both `serve` and `PoolElement.register` take these options, and [`probes`](#probes-and-metrics).',
     types: servers,
     first:
-      'listen healthy labels policy policyModule capacity timeoutMs maxSessions allowDrain startDrained advertise asapListen asapIn maxBlockedMs',
+      'listen healthy labels policy policyModule capacity timeoutMs maxSessions signals exitAfterDrain allowDrain startDrained advertise asapListen asapIn maxBlockedMs',
   },
   {
     heading: '### `advertise` of a server',
@@ -236,7 +236,7 @@ Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames} and \
     heading: '## `PoolElement.register`',
     introduction: `\`PoolElement.register(options)\` needs \`pool\`, and either \`serve\` or \`service\`. It also takes the options of ${sharedBy('server')}.`,
     types: ['PoolElementOptions'],
-    first: 'pool serve commits service cookies',
+    first: 'pool serve commits service key cookies',
   },
   {
     heading: '### `cookies`',

@@ -19,10 +19,15 @@ afterEach(cleanUp);
 
 /** Answers with the restored state, and saves each message as the new one. */
 async function serve(served: ServedSession): Promise<void> {
-  for await (const message of served) await served.commit(message, { state: message.data, reply: served.state });
+  for await (const message of served)
+    await served.commit(message, { state: message.data, reply: served.state });
 }
 
-async function resume(from: string, options: Partial<PoolElementOptions>, keyFolder?: string): Promise<Session> {
+async function resume(
+  from: string,
+  options: Partial<PoolElementOptions>,
+  keyFolder?: string,
+): Promise<Session> {
   const as = (identity: string) => ({ log: silent, credential: keyFolder && join(keyFolder, identity) });
   const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', ...as('registrar') });
   onTestFinished(() => registrar.stop());
@@ -35,12 +40,14 @@ async function resume(from: string, options: Partial<PoolElementOptions>, keyFol
   return user.openSession('letters', { from, timeoutMs: 60_000 });
 }
 
-const exchange = async (session: Session, state: string): Promise<string> => (await session.request(state)).text();
+const exchange = async (session: Session, state: string): Promise<string> =>
+  (await session.request(state)).text();
 
 test("a plain token opens with cookies: 'plain', and with a key after sealToken", async () => {
   const plain = await resume(tokens.plain, { cookies: 'plain' });
   const sealed = await resume(sealToken(tokens.plain, { pool: 'letters', key }), {});
-  for (const session of [plain, sealed]) expect([session.position, await exchange(session, '?')]).toEqual([3, 'abc']);
+  for (const session of [plain, sealed])
+    expect([session.position, await exchange(session, '?')]).toEqual([3, 'abc']);
 });
 
 test("beside RSERPOOL_KEY, a credential's key opens its tokens and still encrypts", async () => {

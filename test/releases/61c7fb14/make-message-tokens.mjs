@@ -5,7 +5,9 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const [release, folder] = process.argv.slice(2);
-const { PoolElement, PoolUser, Registrar, silent } = await import(join(release, 'packages/rserpool/dist/index.js'));
+const { PoolElement, PoolUser, Registrar, silent } = await import(
+  join(release, 'packages/rserpool/dist/index.js')
+);
 process.chdir(folder);
 execFileSync(process.execPath, [join(release, 'packages/cli/bin/rserpool.js'), 'keys', '--pool', 'letters']);
 process.env.RSERPOOL_KEY = '5e'.repeat(32); // the message API of this release ignores it
@@ -19,7 +21,9 @@ async function tokenOf(state, { cookies, keyFolder }) {
   }
   const options = { pool: 'letters', commits: true, resumable: true, cookies, serve };
   const server = await PoolElement.register({ registrars, ...as('server'), ...options });
-  const session = await new PoolUser({ registrars, ...as('client') }).openSession('letters', { commits: true });
+  const session = await new PoolUser({ registrars, ...as('client') }).openSession('letters', {
+    commits: true,
+  });
   await session.send('save', { position: 3 });
   await session.close();
   await server.deregister();
