@@ -35,7 +35,7 @@ async function killElement(transport: TransportName, load: 'idle' | 'busy' | 'wa
   const start = (): Promise<Victim> => startVictim({ role: 'element', transport, registrars });
   const elements = await Promise.all([start(), start()]);
   const user = new PoolUser({ ...network, registrars });
-  const session = await user.openSession('Pool', { commits: false, resend: true });
+  const session = await user.openSession('Pool', { commits: false });
   const sending = setInterval(() => void (load === 'busy' && session.send('echo')), 5);
   if (load === 'waiting') await session.send('wait');
   void (async () => {

@@ -107,7 +107,7 @@ test('scriptingclient gets from our element what it gets from rspserver', async 
   });
   onTestFinished(() => element.abort());
   for (const uploadNeeded of [true, false]) {
-    const session = await user.openSession('Client', { commits: false });
+    const session = await user.openSession('Client', { commits: false, resend: false });
     for (const { isFromUser, message } of recorded(scriptingClient))
       if (isFromUser) await session.send(encodeScripting(message), { payloadProtocolId: scriptingPpid });
     const answers: object[] = [];

@@ -128,7 +128,7 @@ describe('whatever the other side sends', () => {
       [job({}), 'xy'],
       [job({ files: [file, { ...file, path: 'x/y' }] }), 'x'], // a file in a file
     ]) {
-      const session = await user.openSession(pool, { commits: false });
+      const session = await user.openSession(pool, { commits: false, resend: false });
       const conversation = new Conversation(session, elementMessage);
       session.once('disconnect', () => session.abort());
       await conversation.receive();
@@ -150,7 +150,10 @@ describe('whatever the other side sends', () => {
       await element(pool, { log: () => undefined });
       const user = new PoolUser({ registrars: registrars() });
       onTestFinished(() => user.close());
-      const conversation = new Conversation(await user.openSession(pool, { commits: false }), elementMessage);
+      const conversation = new Conversation(
+        await user.openSession(pool, { commits: false, resend: false }),
+        elementMessage,
+      );
       await conversation.sendControl({ type: 'claim', version: formatVersion, run: 'a', slots: 1 });
       await conversation.sendControl({ ...job({}), proof });
       const answers = [

@@ -85,7 +85,10 @@ describe.skipIf(isSkipped).each([1, 2])('job format %i', (version) => {
     await element(pool, { log: (_, event, fields) => event === 'job refused' && logged.push(fields) });
     const user = new PoolUser({ registrars: registrars() });
     onTestFinished(() => user.close());
-    const conversation = new Conversation(await user.openSession(pool, { commits: false }), elementMessage);
+    const conversation = new Conversation(
+      await user.openSession(pool, { commits: false, resend: false }),
+      elementMessage,
+    );
     expect(await conversation.receive()).toMatchObject({ message: { type: 'not-ready' } });
     if (version === 1) {
       expect(await conversation.receive()).toMatchObject({ message: { type: 'ready' } });
@@ -121,7 +124,7 @@ test.skipIf(isSkipped)(
     await element(pool);
     const user = new PoolUser({ registrars: registrars() });
     onTestFinished(() => user.close());
-    const session = await user.openSession(pool, { commits: false });
+    const session = await user.openSession(pool, { commits: false, resend: false });
     const ended = new Promise((resolve) => session.once('disconnect', resolve));
     const conversation = new Conversation(session, elementMessage);
     await conversation.receive();

@@ -71,6 +71,15 @@ describe.each([true, false])('with commits: %s', (commits) => {
     await expect(user.close()).resolves.toBeUndefined();
   });
 
+  test("sends and requests that fail during a client's close do not excuse the loss", async () => {
+    const { user, open, strand } = await startPool();
+    const session = await open({ maxQueuedMessages: 1 });
+    await strand(session);
+    const waiting = Promise.allSettled([session.send('row 1'), session.request('?')]);
+    expect(textsOf(await errorOf(user.close()))).toEqual(['row 0', 'row 1']);
+    await waiting;
+  });
+
   test('a request that has only timed out does not excuse the loss', async () => {
     const { open, strand } = await startPool();
     const session = await open();

@@ -42,10 +42,6 @@ export class CallServer implements ServedSessionHandler {
     // Cookies come with `open`.
   }
 
-  onStateRefused(): void {
-    // The connection has plain cookies, and refuses none.
-  }
-
   onMessage(message: Message): void {
     const request = this.#requests.read(message);
     if (request === 'incomplete') return;

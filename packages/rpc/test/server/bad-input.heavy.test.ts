@@ -24,7 +24,10 @@ class Counter {
 
 async function start(handlers: object = Counter, options: ServerOptions = {}) {
   const { pool, registrars } = await servedPool(handlers as typeof Counter, options);
-  const stranger = await newUser([], { registrars, log: silent }).openSession('Pool', { commits: false });
+  const stranger = await newUser([], { registrars, log: silent }).openSession('Pool', {
+    commits: false,
+    resend: false,
+  });
   const greet = async (more = {}): Promise<void> => {
     const reply = await stranger.request(JSON.stringify({ ...hello, ...more }));
     expect(JSON.parse(reply.text())).toMatchObject({ type: 'welcome', version: 6 });

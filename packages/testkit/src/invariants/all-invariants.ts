@@ -36,7 +36,13 @@ import {
 import { NoStorm, NoTimerLeaks, SteadyMemory } from './resources.ts';
 import { MessagesWithinLimits, NoKnownDeadElementGiven, SelectedWasListed } from './selection.ts';
 import { SessionLedger } from './session-ledger.ts';
-import { CookiesNeverGoBack, ExecutedOnce, RequestsAnswered, RequestsInOrder } from './sessions.ts';
+import {
+  CookiesNeverGoBack,
+  ExecutedOnce,
+  NoWorkWithoutState,
+  RequestsAnswered,
+  RequestsInOrder,
+} from './sessions.ts';
 import { ClaimsSettled, TakeoverArbitration } from './takeovers.ts';
 import { MismatchesFollowed, OwnElementsAsked, PeersWatched } from './watching.ts';
 
@@ -79,6 +85,7 @@ export class AllInvariants extends Dispatcher<Invariant> implements WorldObserve
       new RequestsInOrder(world, ledger),
       new ExecutedOnce(world, ledger),
       new CookiesNeverGoBack(world, ledger, rules),
+      new NoWorkWithoutState(world),
       new TablesWithinLimits(world),
       new NoTimerLeaks(world),
       new NoStorm(world),

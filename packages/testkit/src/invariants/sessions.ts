@@ -136,6 +136,23 @@ export class CookiesNeverGoBack extends Invariant {
   }
 }
 
+/** A served session that has refused its user's cookie works on no request, unless that had come before the cookie. */
+export class NoWorkWithoutState extends Invariant {
+  readonly name = 'no-work-without-state';
+  /** By process: the served sessions that have refused a cookie. */
+  readonly #refusing = new WeakMap<WorldProcess, Set<number>>();
+
+  override onEvent(by: WorldProcess, event: ProcessEvent): void {
+    if (event.type === 'state-refused' && event.reason !== 'late')
+      this.#refusing.set(by, (this.#refusing.get(by) ?? new Set<number>()).add(event.session));
+    const isWork = event.type === 'request-executed' || event.type === 'request-gap';
+    if (isWork && this.#refusing.get(by)?.has(event.session) === true)
+      this.violated(
+        `${by.name} worked on request ${event.request} of ${event.lineage}, whose state it has refused`,
+      );
+  }
+}
+
 /** After healing a session whose pool has a live element makes progress: no request waits longer than this. */
 export const answerBoundMs = 30_000;
 
