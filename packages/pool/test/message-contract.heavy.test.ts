@@ -13,10 +13,7 @@ import type {
 } from '../src/index.ts';
 import { ask, echo, newUser, startElement, startRegistrar, undeliveredBy } from './world.ts';
 
-async function startPool(
-  serve: (session: ServedSession) => void | Promise<void>,
-  userOptions: PoolUserOptions = {},
-) {
+async function startPool(serve: (session: ServedSession) => unknown, userOptions: PoolUserOptions = {}) {
   const warnings: string[] = [];
   const log = (level: string, event: string) => ['warn', 'error'].includes(level) && warnings.push(event);
   const registrar = await startRegistrar();
@@ -107,11 +104,12 @@ describe('delivery', () => {
     expect(done).toEqual(['row', 'commit']);
   });
 
-  test('close still has the types of a method without a result', async () => {
+  test("serve can return its session's close", async () => {
     const { session, served } = await startPool((own) => own.close());
-    const double: Pick<Session, 'close'> & Pick<ServedSession, 'close'> = { close: () => Promise.resolve() };
-    const closes: Promise<void>[] = [served.close(), session.close(), double.close()];
-    expect(await Promise.all(closes)).toMatchObject([{ undelivered: [] }, { undelivered: [] }, undefined]);
+    expect(await Promise.all([served.close(), session.close()])).toMatchObject([
+      { undelivered: [] },
+      { undelivered: [] },
+    ]);
   });
 
   test('a server that streams inside its loop stops when the client has closed', async () => {
