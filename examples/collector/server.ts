@@ -66,12 +66,11 @@ async function serve(session: ServedSession): Promise<void> {
   }
 }
 
-const server = await PoolElement.register({
+await PoolElement.register({
   pool: 'readings',
   serve,
   commits: true,
   resumable: true,
   healthy: () => database.query('SELECT FROM readings LIMIT 0').then(() => true),
 });
-process.once('SIGTERM', () => void server.drain(20_000).finally(() => database.end()));
 console.log('Serving the pool readings');

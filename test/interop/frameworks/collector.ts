@@ -269,6 +269,6 @@ assert.equal(await client.end(), 2);
 const shown = /```text\n(.*?)```/s.exec(readFileSync(join(example, 'README.md'), 'utf8'))?.[1];
 assert.equal(client.stdout.replace(folder, '/tmp'), shown);
 
-console.log('SIGTERM drains the servers');
-for (const server of servers.values()) assert.equal(await server.end('SIGTERM'), 0);
+console.log('SIGTERM ends the servers, although their database connections are open');
+for (const server of servers.values()) assert.equal(await server.end('SIGTERM'), null);
 await registrar.stop();
