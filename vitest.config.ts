@@ -45,6 +45,7 @@ const socketTests: Selection = {
     'packages/pool/test/{address,advertise,announce,bad-input,default-*,http-server,message-programs}.*',
     'packages/pool/test/{rejection-reasons,send-queue-limit,several-transports,stream-range,transport-choice}.*',
     'packages/rpc/test/mistakes.*',
+    'packages/services/test/default-transport.*',
     'packages/rpc/test/calls/{each-transport,idle-connections,reused-buffers}.*',
     'packages/rpc/test/server/{load,metrics,probes}.*',
     'packages/{pool,rpc}/test/system/**',

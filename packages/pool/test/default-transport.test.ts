@@ -1,4 +1,6 @@
 // What a program gets if it names no transport.
+import { freePorts } from '@rserpool/testkit';
+import { lacks, missingLoopbackMulticast } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, test } from 'vitest';
 import { preSharedKeyTls, silent } from '../src/index.ts';
@@ -162,3 +164,29 @@ describe('a registrar', () => {
     await expect(startRegistrar({ asap, log: silent })).rejects.toThrow(/listen-failed.*both TCP and UDP/);
   });
 });
+
+test.skipIf(lacks(await missingLoopbackMulticast()))(
+  'a server that hears a registrar by multicast uses its own transport',
+  async () => {
+    const [asapPort = 0, enrpPort = 0] = await freePorts(2);
+    const announce = {
+      interfaces: ['127.0.0.1'],
+      asapGroup: `224.0.1.185:${asapPort}`,
+      enrpGroup: `224.0.1.184:${enrpPort}`,
+    };
+    await startRegistrar({ announce, timers: { mentorDiscoveryMs: 1, serverAnnounceMs: 20 } });
+    for (const [transport, protocol] of [
+      ['auto', 'tcp'],
+      ['sctp-udp', 'sctp'],
+    ] as const) {
+      const server = await startElement([], {
+        pool: protocol,
+        announce,
+        transport,
+        serve: echo('a'),
+        timeoutMs: Infinity,
+      });
+      expect(server.state.home?.protocol).toBe(protocol);
+    }
+  },
+);

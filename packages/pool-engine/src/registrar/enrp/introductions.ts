@@ -219,7 +219,10 @@ export class Introductions {
   }
 
   #tryFallback({ fallback }: StaticPeer): void {
-    if (fallback !== undefined) this.introduce(fallback);
+    if (fallback === undefined) return;
+    this.introduce(fallback);
+    const link = this.#pending.get(transportKey(fallback));
+    if (link !== undefined) link.isConfigured = true;
   }
 
   /** The associations that this registrar has opened to a configured peer, except a fallback that has answered. */
