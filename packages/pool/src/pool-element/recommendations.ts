@@ -18,7 +18,7 @@ const staleCacheMs = 1_000;
 function userLike(element: OrUndefined<ClientOptions>, options: PoolUserOptions = {}): PoolUser {
   return new PoolUser({
     ...networkOptionsOf(element),
-    transport: chooseTransport(element).name, // the element's own addresses may have selected it
+    transport: chooseTransport(withClientEnvironment(element)).name, // the element's own addresses may have selected it
     ...pick(element, ['registrars', 'announce']),
     // It looks at the whole pool, whatever labels the environment names for the clients of this process.
     requireLabels: {},
