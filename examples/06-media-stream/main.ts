@@ -89,7 +89,7 @@ async function listen(): Promise<void> {
   }
   const { failovers } = session.state;
   await session.close();
-  for (const server of servers) server.kill();
+  for (const server of servers) server.kill('SIGKILL'); // a drain would outlast the registrar
   await Promise.all([user.close(), registrar.stop()]);
 
   const [played, expected] = [hash.digest('hex'), createHash('sha256').update(source).digest('hex')];

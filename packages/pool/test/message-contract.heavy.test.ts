@@ -4,13 +4,7 @@ import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, test } from 'vitest';
 import { connect } from '../../rpc/src/index.ts';
-import type {
-  ApplicationMessage,
-  PoolUserOptions,
-  RSerPoolError,
-  ServedSession,
-  Session,
-} from '../src/index.ts';
+import type { ApplicationMessage, PoolUserOptions, RSerPoolError, ServedSession } from '../src/index.ts';
 import { ask, echo, newUser, startElement, startRegistrar, undeliveredBy } from './world.ts';
 
 async function startPool(serve: (session: ServedSession) => unknown, userOptions: PoolUserOptions = {}) {
