@@ -35,7 +35,7 @@ describe.each<[string, SessionOptions]>([
 });
 
 test('a client without commits that only sends gets its messages back, and its loop fails', async () => {
-  const session = await (await startCommitPool()).open({ commits: false, resend: true });
+  const session = await (await startCommitPool()).open({ commits: false });
   const closed = once(session, 'close');
   await session.send('a');
   await expect(session[Symbol.asyncIterator]().next()).rejects.toThrow(removeOption);
@@ -89,4 +89,10 @@ describe.each([
     await addServer(matching);
     expect(await ask(session, 'b')).toBe(commits ? 'ab' : 'plain:b');
   });
+});
+
+test('a client without commits that sends and closes at once is told what to change', async () => {
+  const session = await (await startCommitPool()).open({ commits: false });
+  await session.send('a');
+  await expect(session.close()).rejects.toThrow("remove 'commits: false' from openSession");
 });

@@ -63,7 +63,10 @@ export class CookieStore {
     return true;
   }
 
-  /** As `store`, for the same state under another key, so its age and the user's own public part stay. @returns false also if there is no cookie to replace */
+  /**
+   * As `store`, for the same state under another key, so its age and the user's own public part stay.
+   * @returns false also if there is no cookie to replace
+   */
   replace(cookie: Uint8Array): boolean {
     const storedAtMs = this.#storedAtMs;
     const publicPart = this.#parts?.public;
