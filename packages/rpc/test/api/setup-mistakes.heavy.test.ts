@@ -65,7 +65,8 @@ test('both sides advise connect to a message client at an RPC pool', async () =>
   const [server, client] = [warningLog(), warningLog()];
   const { registrars } = await servedPool(Counter, { log: server.log });
   await using user = new PoolUser({ registrars, log: client.log });
-  const session = await user.openSession('Pool');
+  await expect(user.openSession('Pool')).rejects.toThrow("if the pool serves RPC, use 'connect'");
+  const session = await user.openSession('Pool', { commits: false });
   session.request('hello').catch(() => undefined);
   await until(() => client.warnings.some((text) => text.includes('rejected')));
   expect(server.warnings[0]).toContain("Use 'connect'");
