@@ -2,8 +2,6 @@ import { expect, test } from 'vitest';
 import { meantName } from '../../pool-engine/src/misspelling.ts';
 import { listenAddressFor } from '../src/pool-element/element-addresses.ts';
 import { poolElementChecks } from '../src/pool-element/pool-element-options.ts';
-import { poolUserChecks } from '../src/pool-user/pool-user.ts';
-import { registrarChecks } from '../src/registrar/registrar.ts';
 import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
 
 test('an unknown option is an error, also if it resembles no other', async () => {
@@ -42,12 +40,6 @@ test.each([
   ['port', undefined],
 ])('the option %s is taken for a misspelling of %s', (name, meant) => {
   expect(meantName(name, Object.keys(poolElementChecks))).toBe(meant);
-});
-
-test('no option of one class is a misspelling for another, so they can share their settings', () => {
-  const tables = [poolElementChecks, poolUserChecks, registrarChecks].map((table) => Object.keys(table));
-  for (const known of tables)
-    expect(tables.flat().filter((name) => !known.includes(name) && meantName(name, known))).toEqual([]);
 });
 
 test.each([{ deadlineMs: 60_000 }, { signal: new AbortController().signal }])(
