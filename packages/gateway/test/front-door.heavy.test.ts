@@ -167,7 +167,7 @@ test("no name reaches the client's own methods, or makes a token past the hooks"
   expect(around).toHaveBeenCalledOnce();
 });
 
-test('the text of an exception goes to the log, and one that is meant for the caller arrives', async () => {
+test('the text of an exception stays at its server, and one that is meant for the caller arrives', async () => {
   const log = vi.fn();
   const service = {
     breaks: (): never => {
@@ -185,8 +185,9 @@ test('the text of an exception goes to the log, and one that is meant for the ca
   for (const method of ['breaks', 'passesOn']) {
     const { status, json } = await post(`${api}/pools/shop/${method}`);
     expect([status, JSON.stringify(json)]).toEqual([500, expect.not.stringContaining('password')]);
+    expect(JSON.stringify(json)).toContain("the server's log says why");
     expect(log).toHaveBeenLastCalledWith('error', 'call failed', {
-      text: 'password=1',
+      text: "the server's log has the exception. Only the message of a CallError reaches the caller.",
       code: 'failed',
       pool: 'shop',
       method,

@@ -259,7 +259,7 @@ test.each(['session', 'served'] as const)(
     const pool = await startPool({});
     const options = { streamId: 0, signal: AbortSignal.abort() };
     expect(() => pool[side].send('x', options)).toThrow('give the signal to openSession');
-    expect(() => pool[side].send('x', { stream: 1 } as object)).toThrow("did you mean 'streamId'?");
+    expect(() => pool[side].send('x', { streamID: 1 } as object)).toThrow("did you mean 'streamId'?");
   },
 );
 

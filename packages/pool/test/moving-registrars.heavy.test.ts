@@ -6,7 +6,8 @@ import { echo, newUser, startElement, startRegistrar } from './world.ts';
 test('an unknown name among the registrars is one that is down', async () => {
   const registrar = await startRegistrar();
   const registrars = ['not-yet.invalid', registrar.asapAddress.replace('127.0.0.1', 'localhost')];
-  const element = await startElement([], { registrars, serve: echo('a') });
+  // The unknown name may be that of another host, so the server listens on the network.
+  const element = await startElement([], { registrars, insecure: true, serve: echo('a') });
   const [found] = await newUser([], { registrars }).resolve('TestPool');
   expect(found?.elementId).toBe(element.id);
 });

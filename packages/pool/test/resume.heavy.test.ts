@@ -139,7 +139,7 @@ test("without commits, 'resumable', 'from' and 'position' are errors", async () 
   expect(() => session.send('b', { position: 1 })).toThrow('position: expected nothing');
   expect((await session.request('c')).text()).toBe('x:c');
   expect(session.position).toBeUndefined();
-  expect(() => session.save()).toThrow(/invalid-argument.*'commits: true'/);
+  expect(() => session.save()).toThrow(/invalid-argument.*remove 'commits: false'/);
   expect(() => served?.batches()).toThrow(/invalid-argument.*'commits: true'/);
 });
 

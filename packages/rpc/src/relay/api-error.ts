@@ -1,4 +1,4 @@
-import { withLosses } from '@rserpool/rpc-engine';
+import { hiddenException, withLosses } from '@rserpool/rpc-engine';
 import { redactCredentials } from '@rserpool/pool-engine';
 import type { Log } from '@rserpool/pool';
 import { messageOf } from '@rserpool/runtime';
@@ -81,17 +81,23 @@ export function shownOf(
     message:
       error !== undefined && isUnfinished(error)
         ? unfinishedMessage(error, logger)
-        : `the call ${code === 'reconciliation-required' ? 'may be partly done, and cannot continue' : 'has failed'}: the ${logger}'s log says why`,
+        : `the call ${code === 'reconciliation-required' ? 'may be partly done, and cannot continue' : 'has failed'}: ${whereToLook(error, logger)}`,
     ...(isUnfinished(error) && { data: error?.data }),
   };
 }
 
-function unfinishedMessage({ message, data }: CallError, logger: Logger): string {
+/** A gateway does not get the text of a server's exception either. */
+function whereToLook(error: CallError | undefined, logger: Logger): string {
+  return `the ${error?.message.includes(hiddenException) === true ? 'server' : logger}'s log says why`;
+}
+
+function unfinishedMessage(error: CallError, logger: Logger): string {
+  const { message, data } = error;
   const { method } = data as { method: string };
   // Only the server's message tells a blocked call from the one that blocks it.
   return message.startsWith("the session's call of ")
     ? `this call is blocked, because the session's earlier call of '${method}' is unfinished. Wait for that call, resume it or abandon it.`
-    : `the call of '${method}' is unfinished (once the cause is resolved, ${resumeAdvice[logger]}): the ${logger}'s log says why`;
+    : `the call of '${method}' is unfinished (once the cause is resolved, ${resumeAdvice[logger]}): ${whereToLook(error, logger)}`;
 }
 
 /** For a caller who may not list servers. The gateway's own client names them, and its registrars, when it cannot reach them. */

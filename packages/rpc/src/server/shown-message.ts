@@ -8,7 +8,16 @@ export function shownMessage(thrown: unknown, isTest: boolean): string {
   return isTest || isMeantForCaller(thrown) ? messageOf(thrown) : hiddenException;
 }
 
+/** Never throws, although reading an exception can, as with a getter or a proxy. */
 export function isMeantForCaller(thrown: unknown): boolean {
+  try {
+    return hasPublicMessage(thrown);
+  } catch {
+    return false;
+  }
+}
+
+function hasPublicMessage(thrown: unknown): boolean {
   if (thrown instanceof CallError) return !quotesException(thrown);
   // The handler has passed a wrong argument to the library. With a cause, the error quotes another exception.
   if (thrown instanceof RSerPoolError)
