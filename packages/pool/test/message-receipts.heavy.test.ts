@@ -27,7 +27,7 @@ describe('a drain', () => {
       async serve(served) {
         let own = 0;
         served.on('state', (state) => (own = Number(Buffer.from(state).toString())));
-        served.on('drain', () => served.close());
+        served.on('drain', () => void served.close());
         for await (const message of served) {
           await setImmediate();
           const isQuestion = message.text() === 'total';

@@ -19,7 +19,7 @@ test('an unknown option is an error, also if it resembles no other', async () =>
 
 test('options that could be inherited are an error', async () => {
   const user = newUser([await startRegistrar()]);
-  for (const options of [AbortSignal.abort(), Object.create({ timeoutMs: 1 })])
+  for (const options of [AbortSignal.abort(), Object.create({ timeoutMs: 1 }) as object])
     await expect(user.openSession('echo', options)).rejects.toThrow('openSession: expected a plain object');
 });
 

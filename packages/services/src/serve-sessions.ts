@@ -38,7 +38,7 @@ export async function serveSessions(
     serve: async (session) => {
       load.sessionOpened();
       // The services save their state after every reply, so their sessions can move at any time.
-      session.on('drain', () => session.close());
+      session.on('drain', () => void session.close());
       try {
         await serve(session);
       } finally {

@@ -180,7 +180,7 @@ export class JobSession {
     if (this.#closing !== undefined) return;
     this.#workshop.slots.release(this.#claim);
     this.#workshop.reportLoad();
-    this.#closing = setTimeout(() => this.#session.close(), this.#hasTaken ? maxKeepMs : 0);
+    this.#closing = setTimeout(() => void this.#session.close(), this.#hasTaken ? maxKeepMs : 0);
     if (this.#hasTaken) this.#conversation.sendControl({ type: 'released' }).catch(() => undefined); // the session is over
   }
 

@@ -83,7 +83,7 @@ function serve(link: Link, host: string, jobs: number, tmpdir: string, terms: Te
     workshop.runner.processes.shutdown.leave();
     link.tell({ type: 'obstacle', text: 'is shutting down' });
     for (const session of sessions) session.emit('drain');
-    setTimeout(() => sessions.forEach((session) => session.close()), leaveLimitMs);
+    setTimeout(() => sessions.forEach((session) => void session.close()), leaveLimitMs);
     setTimeout(() => leave(), leaveLimitMs + 2 * lookIntervalMs);
   });
   // By default, these end Node without the `exit` event, at which the files are removed.

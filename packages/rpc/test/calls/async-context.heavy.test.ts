@@ -327,7 +327,7 @@ test('each session of the message API has its own context at both ends', async (
     for (const event of ['state', 'drain', 'end'] as const)
       session.on(event, () => audit.check(event, owner));
     session.signal.addEventListener('abort', () => audit.check('abort listener', owner));
-    session.on('drain', () => session.close());
+    session.on('drain', () => void session.close());
     for await (const message of session) {
       audit.check('message', owner);
       session.saveState({ private: message.data });
