@@ -2,6 +2,7 @@
 import type { AgentOptions } from 'node:https';
 import type { Socket } from 'node:net';
 import { RSerPoolError } from '@rserpool/pool';
+import { poolUserChecks, rejectUnknownOption } from '@rserpool/pool/internal';
 import { invalid } from './gateway-error.ts';
 import { AgentPool } from './pools/agent-pool.ts';
 import { type BalancedRequestOptions, BalancingAgent, type NodeRequest } from './pools/balancing-agent.ts';
@@ -48,7 +49,9 @@ export class PoolAgent extends BalancingAgent {
   constructor(options: PoolAgentOptions & PoolAgentHttpsOptions) {
     const { https, ...following } = { ...options };
     super(https);
-    this.#pools = new Map([...follow(following)].map(([host, pool]) => [host, new AgentPool(pool)]));
+    this.#pools = new Map(
+      [...follow('PoolAgent', following)].map(([host, pool]) => [host, new AgentPool(pool)]),
+    );
     Object.assign(this, { protocol: undefined }); // Node refuses requests of any other protocol than this
   }
 
@@ -115,7 +118,7 @@ export interface PoolConnector extends Connector {
  * ```
  */
 export function poolConnector(options: PoolAgentOptions, next: Connector = refuse): PoolConnector {
-  const pools = follow(options);
+  const pools = follow('poolConnector', options);
   const connections = new UndiciConnections();
   const connector: Connector = (target, callback) => {
     const pool = pools.get(target.hostname.toLowerCase());
@@ -149,11 +152,16 @@ const refuse: Connector = ({ protocol, hostname, httpSocket }, callback) => {
   queueMicrotask(() => callback(invalid(`${protocol}//${hostname}: ${remedy}`), null));
 };
 
-function follow(given: PoolAgentOptions): Map<string, FollowedPool> {
+const optionNames = ['pools', 'connectTimeoutMs', 'drainMs', 'keepLostMs', ...Object.keys(poolUserChecks)];
+
+/** @param owner what the application has called, for error messages */
+function follow(owner: string, given: PoolAgentOptions): Map<string, FollowedPool> {
   const { pools, ...options } = { ...given };
   const entries = typeof pools === 'object' && !Array.isArray(pools) ? Object.entries({ ...pools }) : [];
   if (entries.length === 0 || entries.some(([host]) => !/^[\w.-]+$/.test(host)))
     throw invalid("pools: expected host names and their pools, as in { pools: { 'web.pool': 'Web' } }");
+  for (const [name, value] of Object.entries(options))
+    if (value !== undefined && !optionNames.includes(name)) rejectUnknownOption(owner, name, optionNames);
   const byHost = new Map(entries.map(([host, name]) => [host.toLowerCase(), name]));
   return new Map([...byHost].map(([host, name]) => [host, new FollowedPool(name, options)]));
 }

@@ -102,3 +102,11 @@ test.each([
   }
   expect(bodies.filter((body) => !body)).toHaveLength(strikes);
 });
+
+test('an unknown option is reported under the name that the program has called', () => {
+  const options = { pools: { 'web.pool': 'Web' }, keepAlive: true };
+  expect(() => new PoolAgent(options)).toThrow("PoolAgent: there is no option 'keepAlive'");
+  expect(() => poolConnector(options)).toThrow("poolConnector: there is no option 'keepAlive'");
+  const misspelt = { pools: options.pools, drainMS: 1 };
+  expect(() => new PoolAgent(misspelt)).toThrow("did you mean 'drainMs'?");
+});

@@ -31,6 +31,7 @@ export {
   pick,
   plainObject,
   poolName,
+  rejectUnknownOption,
   text,
   wrongArgument,
 } from './options/check-options.ts';
