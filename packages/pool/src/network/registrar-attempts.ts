@@ -146,7 +146,7 @@ export class RegistrarAttempts {
     const association = this.#network.transport.connect(other, {
       onUp: () => {
         const step = other.protocol === 'sctp' ? `: ${useSctpStep}` : '';
-        this.#note(address, `no answer, but there is one at ${this.#network.addressOf(other)}${step}`);
+        this.#note(address, `no answer, but ${this.#network.addressOf(other)} answers${step}`);
         association.abort();
       },
       onMessage: () => undefined,
