@@ -154,6 +154,21 @@ describe('a registrar', () => {
     });
   });
 
+  test('warns once if a server on TCP keeps those on SCTP out of their pool, and counts each', async () => {
+    const warnings: unknown[] = [];
+    const registrar = await startRegistrar({ log: warningsIn(warnings), probes: '127.0.0.1:0' });
+    await startElement([registrar], { serve: echo('a') });
+    for (const mark of ['b', 'c']) {
+      const options = { transport: 'sctp-udp', serve: echo(mark), timeoutMs: Infinity } as const;
+      await expect(startElement([registrar], options)).rejects.toThrow('registration-rejected');
+    }
+    expect(warnings).toEqual([
+      expect.stringMatching(/pool 'TestPool' uses tcp.*use sctp are rejected.*RSERPOOL_TRANSPORT=sctp-udp/),
+    ]);
+    const metrics = await fetch(`http://${registrar.probesAddress}/metrics`);
+    expect(await metrics.text()).toMatch(/rejections_total\{.*cause="inconsistentTransportType".*\} 2\n/);
+  });
+
   test('gives an address without a scheme the protocol that its list has not named', async () => {
     const { asapAddresses } = await startRegistrar({ asap: ['127.0.0.1:0', 'tcp://127.0.0.1:0'] });
     expect(asapAddresses.map(schemeOf)).toEqual(['sctp', 'tcp']);

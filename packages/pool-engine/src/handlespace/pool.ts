@@ -21,6 +21,8 @@ export interface Pool {
   readonly handle: PoolHandle;
   /** Name of its policy in the registry. */
   readonly policyName: string;
+  /** The protocol of its elements' user transports. */
+  readonly transportProtocol: Transport['protocol'];
   /** How often its custom policy has failed, in any pool. */
   readonly policyFailures: number;
   /** Its elements, without the unfit ones. So it can be 0. */

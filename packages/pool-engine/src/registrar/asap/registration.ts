@@ -12,6 +12,7 @@ import type { RegistrarCore } from '../registrar-core.ts';
 import { checkAddresses } from './address-check.ts';
 import type { AsapLink } from './asap-link.ts';
 import { identify } from './element-identity.ts';
+import { mixedTransportsText } from './mixed-transports.ts';
 
 interface Refusal {
   readonly ok: false;
@@ -283,7 +284,14 @@ export class Registrations {
 
   #reject(link: AsapLink, message: Registration, refusal: Refusal): void {
     const { cause, text } = refusal;
-    if (this.#rejectionLog.admits(text)) this.#core.host.log('info', 'registration rejected', { text });
+    const { handlespace, host } = this.#core;
+    const warning =
+      cause.code === CauseCode.inconsistentTransportType
+        ? mixedTransportsText(handlespace.pool(message.poolHandle), message.element)
+        : undefined;
+    if (this.#rejectionLog.admits(text)) host.log('info', 'registration rejected', { text });
+    if (warning !== undefined && this.#rejectionLog.admits(warning))
+      host.log('warn', 'servers of a pool use different transports', { text: warning });
     // RFC 5354 section 3.12.7 gives this cause no data, so only elements that use our extensions learn which limit it is.
     const namesLimit =
       cause.code === CauseCode.lackOfResources && cause.data.length === 0 && message.wantsRegistrars === true;
