@@ -120,6 +120,16 @@ test('a registrar with a scope refuses a server without one, and serves such a c
   expect(await answersOf(newUser([registrar]), 4)).toBe('PPPP');
 });
 
+test('a registrar that a scope keeps from its peer tells clients why it does not know a pool', async () => {
+  const unscoped = await startRegistrar({ log: silent });
+  await startElement([unscoped], { serve: echo('U') });
+  const scoped = await startRegistrar({ scope: 'production', peers: [unscoped.enrpAddress], log: silent });
+  const user = newUser([scoped], { log: silent });
+  const cause = /unknown pool: the pool may exist at other registrars.*RSERPOOL_SCOPE=production/;
+  await until(() => expect(user.resolve('TestPool')).rejects.toThrow(cause));
+  await expect(user.openSession('TestPool', { commits: false })).rejects.toThrow(cause);
+});
+
 test('a client uses a server of another scope if their registrar has none', async () => {
   const registrars = [await startRegistrar({ log: silent })];
   await startElement(registrars, { scope: 'staging', serve: echo('S'), log: silent });

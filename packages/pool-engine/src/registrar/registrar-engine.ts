@@ -46,7 +46,7 @@ export class RegistrarEngine {
    * because then it would know nothing about their elements. Dead peers do not matter.
    */
   get isReady(): boolean {
-    return this.#core.phase === 'serving' && !this.#core.enrp.isRefusedByPeers;
+    return this.#core.phase === 'serving' && this.#core.enrp.refusalByPeers === undefined;
   }
 
   /** Whether it has lost all its peers, or reaches none of the configured ones. It is ready all the same. */

@@ -80,7 +80,7 @@ export function resolutionResponse(
   let response: HandleResolutionResponse;
   if (policy === undefined) {
     const reason = hasWithheld ? onlyLoopbackText : outOfServiceText(outOfService, request);
-    response = negativeResponse(poolHandle, CauseCode.unknownPoolHandle, reason);
+    response = negativeResponse(poolHandle, CauseCode.unknownPoolHandle, reason || notReadyText(core));
     // The count tells clients that the pool exists, which one with only unfit elements does not for them.
     if (preferredCount !== undefined && pool?.size !== 0) response = { ...response, preferredCount: 0 };
   } else if (preferredCount === undefined)
@@ -93,6 +93,15 @@ export function resolutionResponse(
   }
   if (withdrawn !== undefined) response = { ...response, withdrawn };
   return request.subscribe && outOfService.length > 0 ? { ...response, outOfService } : response;
+}
+
+/** A registrar that is cut off from its peers by a refusal cannot tell whether a pool exists. */
+function notReadyText({ enrp }: RegistrarCore): string | undefined {
+  const refusal = enrp.refusalByPeers;
+  return (
+    refusal &&
+    `the pool may exist at other registrars, but this one is not ready, because it cannot join its peers: ${refusal}`
+  );
 }
 
 function itemsFor({ settings }: RegistrarCore, request: HandleResolution): number {

@@ -67,12 +67,12 @@ export class EnrpSide {
     this.#orphanCheck = new Alarm(core.host);
   }
 
-  /** Whether configured peers refuse this registrar and no other peer has answered. */
-  get isRefusedByPeers(): boolean {
+  /** Why configured peers refuse this registrar, or it refuses them; undefined if neither is so, or another peer has answered. */
+  get refusalByPeers(): string | undefined {
     const hasPeer = [...this.peers.all()].some(
       (peer) => peer.state === 'active' && !this.peers.isVisitor(peer),
     );
-    return !hasPeer && this.introductions.isRefused;
+    return hasPeer ? undefined : this.introductions.refusal;
   }
 
   start(): void {

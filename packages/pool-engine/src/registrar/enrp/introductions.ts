@@ -19,8 +19,8 @@ interface StaticPeer {
   readonly alarm: Alarm;
   link: EnrpLink | undefined;
   pauseMs: number;
-  /** The peer accepted the last association and ended it without an answer. */
-  isRefused: boolean;
+  /** Why the last association ended without an answer, if the peer had accepted it. */
+  refusal: string | undefined;
   /** The place turned out to be this registrar itself: all registrars may share one list of peers. */
   isSelf: boolean;
 }
@@ -38,10 +38,10 @@ export class Introductions {
   /** Contacts without an answer so far, by transport. */
   readonly #pending = new Map<string, EnrpLink>();
   /**
-   * When each announced registrar last denied this one, by transport. Only those that were there first are entered, so that a stranger
+   * When and why each announced registrar last denied this one, by transport. Only those that were there first are entered, so that a stranger
    * who comes later cannot make this one unready.
    */
-  readonly #deniedAtMs = new Map<string, number>();
+  readonly #denials = new Map<string, { readonly atMs: number; readonly text: string }>();
 
   constructor(core: RegistrarCore) {
     this.#core = core;
@@ -67,11 +67,13 @@ export class Introductions {
     );
   }
 
-  /** Whether a peer is there but refuses this registrar, for example because of its key. */
-  get isRefused(): boolean {
+  /** Why a peer that is there and this registrar do not accept each other, for example because of a key or a scope. */
+  get refusal(): string | undefined {
     const sinceMs = this.#core.host.nowMs() - this.#core.settings.timers.maxTimeLastHeardMs;
-    if ([...this.#deniedAtMs.values()].some((atMs) => atMs > sinceMs)) return true;
-    return this.#static.some(({ isRefused, isSelf }) => isRefused && !isSelf);
+    return (
+      [...this.#denials.values()].find(({ atMs }) => atMs > sinceMs)?.text ??
+      this.#static.find(({ refusal, isSelf }) => refusal !== undefined && !isSelf)?.refusal
+    );
   }
 
   start(): void {
@@ -107,7 +109,7 @@ export class Introductions {
     const contact = this.#static.find((peer) => peer.link === link);
     if (contact === undefined) return;
     contact.pauseMs = this.#core.settings.timers.reconnectMinMs;
-    contact.isRefused = false;
+    contact.refusal = undefined;
   }
 
   /** This registrar has reached itself. */
@@ -121,21 +123,20 @@ export class Introductions {
     if (link.openedTo === undefined) return;
     this.#forget(link);
     const contact = this.#static.find((peer) => peer.link === link);
+    const text =
+      link.denial ??
+      'the peer closed the connection; check its address: is this its port for other registrars (ENRP)?';
     if (link.denial !== undefined || (link.isRefused && contact !== undefined))
-      this.#core.host.log('warn', 'refused by a peer', {
-        text:
-          link.denial ??
-          'the peer closed the connection; check its address: is this its port for other registrars (ENRP)?',
-        peer: link.openedTo,
-      });
+      this.#core.host.log('warn', 'refused by a peer', { text, peer: link.openedTo });
     if (contact === undefined) {
       const key = transportKey(link.openedTo);
-      const wasFirst = this.#core.phase === 'initializing' || this.#deniedAtMs.has(key);
-      if (link.denial !== undefined && wasFirst) this.#deniedAtMs.set(key, this.#core.host.nowMs());
+      const wasFirst = this.#core.phase === 'initializing' || this.#denials.has(key);
+      if (link.denial !== undefined && wasFirst)
+        this.#denials.set(key, { atMs: this.#core.host.nowMs(), text });
       return;
     }
     contact.link = undefined;
-    contact.isRefused = link.isRefused;
+    contact.refusal = link.isRefused ? text : undefined;
     if (contact.isSelf) return;
     if (!link.isBound && !link.isRefused) this.#tryFallback(contact);
     this.#connectLater(contact);
@@ -161,7 +162,7 @@ export class Introductions {
       alarm: new Alarm(host),
       link: undefined,
       pauseMs,
-      isRefused: false,
+      refusal: undefined,
       isSelf: false,
     };
     this.#static = [...this.#static, contact];
@@ -203,7 +204,7 @@ export class Introductions {
     const { timers } = this.#core.settings;
     if (placesOf(contact).some((place) => this.#isKnown(place))) {
       contact.pauseMs = timers.reconnectMinMs;
-      contact.isRefused = false;
+      contact.refusal = undefined;
       contact.alarm.set(timers.reconnectMaxMs, () => this.#connect(contact));
       return;
     }
