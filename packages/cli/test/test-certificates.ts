@@ -34,11 +34,12 @@ export class TestAuthority {
   }
 
   /** @param alternativeName in the format of openssl: `IP:127.0.0.1`, `DNS:registrar.example` */
-  certify(name: string, alternativeName: string): CertificateFiles {
+  certify(name: string, alternativeName: string, usage?: 'serverAuth'): CertificateFiles {
     const files = this.#files(name);
     const request = this.path(`${name}.csr`);
     const extensions = this.path(`${name}.ext`);
-    writeFileSync(extensions, `subjectAltName=${alternativeName}\n`);
+    const usageLine = usage === undefined ? '' : `extendedKeyUsage=${usage}\n`;
+    writeFileSync(extensions, `subjectAltName=${alternativeName}\n${usageLine}`);
     this.#run('req', ...this.#newKey(files, name), '-out', request);
     this.#run(
       ...['x509', '-req', '-in', request, '-days', '2', '-extfile', extensions, '-out', files.certificate],

@@ -1,4 +1,5 @@
 // No test here opens a port beyond loopback; system/exposure.system.test.ts has those that do.
+import { rootCertificates } from 'node:tls';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { testCertificate as cert, testKey as key } from '../../transport/test/support/test-certificate.ts';
 import { preSharedKeyTls, silent } from '../src/index.ts';
@@ -12,6 +13,7 @@ afterEach(() => vi.unstubAllEnvs());
 const foreign = '192.0.2.1';
 const secret = new Uint8Array(32).fill(7);
 const psk = preSharedKeyTls({ identity: 'pool', key: secret, keyOf: () => secret });
+const root = rootCertificates.at(-1) ?? '';
 const plain = { environment: false, log: silent } as const;
 
 function refusal(text: string): object {
@@ -52,11 +54,25 @@ describe('TLS', () => {
   test.each<[string, NetworkOptions, string]>([
     ['only a server certificate', { tls: { server: { cert, key } } }, 'require client certificates'],
     ['public authorities', { tls: { server: { cert, key, requestCert: true } } }, 'a CA of your own'],
-    ['no request', { tls: { server: { cert, key, ca: cert, requestCert: false } } }, 'require client'],
+    [
+      'no request',
+      { tls: { server: { cert, key, ca: cert, requestCert: false } } },
+      'certificates are turned off',
+    ],
     [
       'no rejection',
       { tls: { server: { cert, key, ca: cert, rejectUnauthorized: false } } },
-      'require client',
+      "'rejectUnauthorized: false' in 'tls.server' admits",
+    ],
+    [
+      'a public root beside a private CA',
+      { tls: { server: { cert, key, ca: [cert, root] } } },
+      'includes public authorities',
+    ],
+    [
+      'a public root in a file with other line ends',
+      { tls: { server: { cert, key, ca: Buffer.from(`${cert}\n${root}\n`.replaceAll('\n', '\r\n')) } } },
+      'includes public authorities',
     ],
     ['an optional key', { tls: { server: { ...psk.server, cert, key } } }, 'require client'],
     ['SCTP beside it', { tls: psk, transport: 'sctp-udp' }, 'TLS does not cover SCTP'],

@@ -10,7 +10,12 @@ export type { FilterInstruction } from './linux/frame-socket.ts';
 export { RawTcpSender } from './linux/raw-tcp-sender.ts';
 export * from './tcp/tcp-transport.ts';
 export * from './tcp/tls-options.ts';
-export { certificatesIn, handshakeRefusals } from './tcp/tls-peer.ts';
+export {
+  certificatesIn,
+  handshakeRefusals,
+  lacksClientAuth,
+  withoutClientCertificates,
+} from './tcp/tls-peer.ts';
 export * from './transport-log.ts';
 export * from './transport-set.ts';
 export { SctpKernelTransport } from './sctp-kernel/sctp-kernel-transport.ts';

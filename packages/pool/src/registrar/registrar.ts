@@ -42,6 +42,7 @@ import type { ProbeOptions } from '../http/probe-options.ts';
 import { registrarProbes } from '../http/registrar-probes.ts';
 import { Network, randomIdentifier } from '../network/network.ts';
 import type { NetworkOptions } from '../network/network.ts';
+import { checkCertificateForPeers } from './peer-certificate.ts';
 import { announcedAddresses, RegistrarMulticast } from './registrar-multicast.ts';
 import { openService } from './registrar-service.ts';
 import type { AddressTexts, RegistrarService, ServiceAddresses } from './registrar-service.ts';
@@ -280,6 +281,9 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
     const registrar = new Registrar({ network, asap, enrp, peers, registrarId }, options);
     registrar.#followAccessFile();
     try {
+      const expectsPeers = peers.length > 0 || options.announce !== undefined;
+      if (expectsPeers && enrp.addresses.some((address) => address.startsWith('tls://')))
+        checkCertificateForPeers(options, network.security.tls?.client);
       const probed = () => registrarProbes(registrar, options.httpNames);
       registrar.#probes = await openProbes(options, (...entry) => network.host.log(...entry), probed);
       asap.acceptor.serve(registrar.engine.acceptAsap);

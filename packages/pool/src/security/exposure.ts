@@ -1,3 +1,4 @@
+import { rootCertificates } from 'node:tls';
 import type { TlsOptions } from 'node:tls';
 import { isLoopback } from '@rserpool/pool-engine';
 import type { MessageTransport } from '@rserpool/wire';
@@ -61,16 +62,40 @@ export class Exposure {
       return "Give each process a credential of 'rserpool keys' (RSERPOOL_CREDENTIAL, --credential or the option 'credential')";
     if (protocol === 'sctp') return "TLS does not cover SCTP, so use only the transport 'tls'";
     // An access file denies every peer that has not proved an identity.
-    if (rules !== undefined || demandsProof(tls.server ?? {})) return undefined;
-    return "A server certificate does not authenticate clients, so require client certificates: name a CA of your own ('ca', --tls-ca), and do not turn 'clientCertificates' off";
+    return rules === undefined ? remedyForTls(tls.server ?? {}) : undefined;
   }
 }
 
-/** Whether a TLS handshake succeeds only for a client that the operator has given a key or a certificate. */
-function demandsProof(server: TlsOptions): boolean {
-  // Without `ca`, Node trusts the public authorities, which give a certificate to anybody.
-  if (server.requestCert === true) return server.rejectUnauthorized !== false && Boolean(server.ca);
+/** Undefined if a TLS handshake succeeds only for a client that the operator has given a key or a certificate. */
+function remedyForTls(server: TlsOptions): string | undefined {
+  const { requestCert, rejectUnauthorized, ca, pskCallback } = server;
   // A server with a certificate also finishes the handshake with a client that has no key.
   const hasCertificate = (server.cert ?? server.pfx ?? server.SNICallback) !== undefined;
-  return server.pskCallback !== undefined && !hasCertificate;
+  if (requestCert !== true && pskCallback !== undefined && !hasCertificate) return undefined;
+  // Without `ca`, Node trusts the public authorities, which give a certificate to anybody.
+  if (!ca)
+    return "A server certificate does not authenticate clients, so require client certificates of a CA of your own ('ca', --tls-ca)";
+  if (requestCert !== true)
+    return "Client certificates are turned off; to require them, remove 'clientCertificates: false' (--no-tls-client-certificates, RSERPOOL_TLS_CLIENT_CERTIFICATES=false, or 'requestCert: false' in 'tls.server')";
+  if (rejectUnauthorized === false)
+    return "'rejectUnauthorized: false' in 'tls.server' admits clients without a valid certificate, so remove it";
+  if (hasPublicRoot(ca))
+    return "The list of CAs ('ca', --tls-ca) includes public authorities, which give a certificate to anybody, so list only CAs of your own, or name the allowed identities in an access file ('access', --access)";
+  return undefined;
+}
+
+/** Whether the list has one of Node's bundled roots. It compares the base64 texts, since parsing all roots would slow down the start. */
+function hasPublicRoot(ca: NonNullable<TlsOptions['ca']>): boolean {
+  const listed = base64Of(
+    [ca]
+      .flat()
+      .map((pem) => Buffer.from(pem))
+      .join(),
+  );
+  // The last group of base64 differs in a TRUSTED CERTIFICATE, which has more data after the certificate.
+  return rootCertificates.some((root) => listed.includes(base64Of(root).slice(0, -4)));
+}
+
+function base64Of(pem: string): string {
+  return pem.replace(/-----[\w ]+-----|\s/g, '');
 }

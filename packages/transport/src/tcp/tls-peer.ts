@@ -90,13 +90,19 @@ export function authoritiesIn(options: Pick<ConnectionOptions, 'ca'> = {}): Auth
   return authorities;
 }
 
-const withoutClientCertificates =
-  "set 'clientCertificates: false' (--no-tls-client-certificates, RSERPOOL_TLS_CLIENT_CERTIFICATES=false)";
+/** The step after which a process accepts peers without a certificate. */
+export const withoutClientCertificates =
+  "set 'clientCertificates: false' (--no-tls-client-certificates, RSERPOOL_TLS_CLIENT_CERTIFICATES=false) and, beyond loopback, 'insecure' (--insecure, RSERPOOL_INSECURE=true)";
 
-/** Why a server may have refused this side's certificate. The number is that of clientAuth (RFC 5280 section 4.2.1.12). */
-export function whyRefused({ cert }: ConnectionOptions = {}): string {
+/** Whether the certificate lists its usages, and clientAuth (RFC 5280 section 4.2.1.12) is not among them. */
+export function lacksClientAuth({ cert }: ConnectionOptions = {}): boolean {
   const usages = certificatesIn([cert].flat().join('\n'))[0]?.keyUsage;
-  return usages?.includes('1.3.6.1.5.5.7.3.2') === false
+  return usages?.includes('1.3.6.1.5.5.7.3.2') === false;
+}
+
+/** Why a server may have refused this side's certificate. */
+export function whyRefused(options?: ConnectionOptions): string {
+  return lacksClientAuth(options)
     ? `this side's certificate lacks the usage clientAuth, which servers and registrars need too; issue one that has it, or at the peer, ${withoutClientCertificates}`
     : "this side's certificate may have expired, or be from an authority that the peer does not trust";
 }
