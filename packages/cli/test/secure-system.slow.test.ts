@@ -152,8 +152,8 @@ describe('state cookies', () => {
   const one = `1:${'11'.repeat(32)}`;
   const two = `2:${'22'.repeat(32)}`;
 
-  /** Starts two elements, kills the one that serves a user, and waits until the user continues with the other one. */
-  async function pingThroughFailover(keys: readonly (readonly string[])[]): Promise<unknown> {
+  /** Starts two elements, kills the one that serves a user, and waits until the user has reached the other one. */
+  async function pingUntilFailover(keys: readonly (readonly string[])[]) {
     const registrar = await startRegistrar();
     const serve = ['serve', 'ping-pong', '--registrar', registrar.asap, '--json'];
     const elements = new Map<unknown, CliProcess>();
@@ -165,33 +165,33 @@ describe('state cookies', () => {
     const { elementId } = await ping.event('answer');
     elements.get(elementId)?.kill('SIGKILL');
     const { toElementId } = await ping.event('failover');
-    await ping.line(`"elementId":${String(toElementId)},"roundTrip`);
-    ping.kill('SIGINT');
-    const { stdout } = await ping.end();
-    return summaryOf(stdout);
+    return { ping, toElementId };
   }
 
   test(
     'with the same keys, the next element continues from the state, whichever key signed it',
     async () => {
       const rotating = ['--cookie-keys', keyFile('new.txt', two, one)];
-      const summary = await pingThroughFailover([['--cookie-keys', keyFile('old.txt', one, two)], rotating]);
-      expect(summary).toMatchObject({ lost: 0, replyNumberGaps: 0, replyNumberRepeats: 0 });
+      const old = ['--cookie-keys', keyFile('old.txt', one, two)];
+      const { ping, toElementId } = await pingUntilFailover([old, rotating]);
+      await ping.line(`"elementId":${String(toElementId)},"roundTrip`);
+      ping.kill('SIGINT');
+      const { stdout } = await ping.end();
+      expect(summaryOf(stdout)).toMatchObject({ lost: 0, replyNumberGaps: 0, replyNumberRepeats: 0 });
     },
     startLimitMs,
   );
 
-  test(
-    'with different keys, the state is refused, and the session starts from the beginning',
-    async () => {
-      const summary = await pingThroughFailover([
-        ['--cookie-keys', keyFile('one.txt', one)],
-        ['--cookie-keys', keyFile('two.txt', two)],
-      ]);
-      expect((summary as { replyNumberRepeats: number }).replyNumberRepeats).toBeGreaterThan(0);
-    },
-    startLimitMs,
-  );
+  test('with different keys, the state is refused, and the session fails', async () => {
+    const { ping, toElementId } = await pingUntilFailover([
+      ['--cookie-keys', keyFile('one.txt', one)],
+      ['--cookie-keys', keyFile('two.txt', two)],
+    ]);
+    const { code, stdout } = await ping.end();
+    expect(summaryOf(stdout)).toMatchObject({ error: 'state-refused', replyNumberRepeats: 0 });
+    expect(stdout).not.toContain(`"elementId":${String(toElementId)},"roundTrip`);
+    expect(code).toBe(ExitCode.failure);
+  });
 
   test('the error for a key that is too short contains its name, but not the key', async () => {
     const { code, stderr } = await runHere([

@@ -415,6 +415,8 @@ test('the status monitor fails if no component reports', async () => {
     '--log-level',
     'warn',
   ]);
-  expect(stderr).toBe('rserpool: no component reported');
+  expect(stderr).toBe(
+    'rserpool: no component reported; only this machine can report; for other machines too, use --listen 0.0.0.0',
+  );
   expect(code).toBe(ExitCode.failure);
 });
