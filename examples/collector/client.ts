@@ -62,6 +62,7 @@ while (totals === undefined) {
   } catch (error) {
     const hasGivenUp = error instanceof RSerPoolError && error.code === 'no-element';
     if (!hasGivenUp || pending.length === 0) throw error;
+    session.abort(); // the next session sends what this one has not delivered
     suspectCount = suspect ? 0 : batchSize;
     if (suspect) {
       writeAtomically(`${deadLetterFolder}/${suspect.line}`, suspect.reading);

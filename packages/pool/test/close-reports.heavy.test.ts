@@ -42,7 +42,7 @@ describe.each([true, false])('with commits: %s', (commits) => {
   }
   const failsSoon = { deadlineMs: 300 };
 
-  test('close rejects with the messages and the cause, once', async () => {
+  test('close rejects with the messages and the cause, each time', async () => {
     const { user, open, strand } = await startPool();
     const session = await open();
     await strand(session);
@@ -51,7 +51,8 @@ describe.each([true, false])('with commits: %s', (commits) => {
     expect(error.cause).toBeInstanceOf(RSerPoolError);
     expect(error.message).toMatch(/1 message was not delivered\. Cause: /);
     expect(inspect(error)).not.toContain('payloadProtocolId');
-    expect(textsOf(await session.close())).toEqual(['row 0']);
+    expect(textsOf(await errorOf(session.close()))).toEqual(['row 0']);
+    await expect(session[Symbol.asyncDispose]()).resolves.toBeUndefined();
     await expect(user.close()).resolves.toBeUndefined();
   });
 
@@ -62,13 +63,26 @@ describe.each([true, false])('with commits: %s', (commits) => {
     expect(textsOf(await errorOf(session[Symbol.asyncDispose]()))).toEqual(['row 0']);
   });
 
-  test.each(['send', 'request'] as const)('close does not hide the error of %s', async (method) => {
-    const { user, open, strand } = await startPool();
-    const session = await open(failsSoon);
-    await Promise.all([once(session, 'close'), strand(session)]);
-    expect((await errorOf(session[method]('late'))).code).not.toBe('undelivered');
-    expect(textsOf(await session.close())).toEqual(['row 0']);
-    await expect(user.close()).resolves.toBeUndefined();
+  describe.each(['send', 'request'] as const)('after %s has rejected with the end', (method) => {
+    async function startFailed() {
+      const { user, open, strand } = await startPool();
+      const session = await open(failsSoon);
+      await Promise.all([once(session, 'close'), strand(session)]);
+      return { user, session, earlier: await errorOf(session[method]('late')) };
+    }
+
+    test('close rejects, with that error as its cause', async () => {
+      const { session, earlier } = await startFailed();
+      const error = await errorOf(session.close());
+      expect([error.code, textsOf(error)]).toEqual(['undelivered', ['row 0']]);
+      expect(error.cause).toBe(earlier);
+    });
+
+    test("disposal and the client's close do not hide that error", async () => {
+      const { user, session } = await startFailed();
+      await expect(user.close()).resolves.toBeUndefined();
+      await expect(session[Symbol.asyncDispose]()).resolves.toBeUndefined();
+    });
   });
 
   test("sends and requests that fail during a client's close do not excuse the loss", async () => {
@@ -126,7 +140,7 @@ describe.each([true, false])('with commits: %s', (commits) => {
     await Promise.all([once(failed, 'close'), strand(failed, waiting)]);
     expect(textsOf(await errorOf(user.close()))).toEqual(['row 0', 'row 1']);
     expect([user.sessions.size, (await user.state())?.phase]).toEqual([0, 'stopped']);
-    expect(textsOf(await failed.close())).toEqual(['row 0']);
+    expect(textsOf(await errorOf(failed.close()))).toEqual(['row 0']);
   });
 
   test('a client lists the messages of eight sessions, and counts the others', async () => {

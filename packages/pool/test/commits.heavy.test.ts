@@ -11,7 +11,7 @@ import type {
   SessionOptions,
 } from '../src/index.ts';
 import { deferred, never } from '../src/waiting.ts';
-import { ask, ignoreStalls, newUser, startElement, startRegistrar } from './world.ts';
+import { ask, ignoreStalls, newUser, startElement, startRegistrar, undeliveredBy } from './world.ts';
 import type { ElementOptions } from './world.ts';
 
 const textOf = (bytes: Uint8Array = new Uint8Array()) => Buffer.from(bytes).toString();
@@ -239,8 +239,8 @@ test('a poison message ends the session, even if serve closes it in finally', as
   for (const text of 'abcd') await session.send(text);
   await expect(session.request('e')).rejects.toThrow(/5 attempts.*To skip a bad message/);
   await expect(session.send('f')).rejects.toMatchObject({ code: 'no-element' });
-  const { undelivered } = await session.close();
-  expect([undelivered.map(({ data }) => textOf(data)), failureCount]).toEqual([['c', 'd'], 5]);
+  const { texts } = await undeliveredBy(session.close());
+  expect([texts, failureCount]).toEqual([['c', 'd'], 5]);
   expect(warnings.get('messages not delivered')).toMatch(/maxDeliveryAttempts/);
 });
 

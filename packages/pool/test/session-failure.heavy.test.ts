@@ -67,6 +67,13 @@ test('close reports it, with the undelivered messages', async () => {
   await expect(session.close()).rejects.toMatchObject({ ...failed, undelivered: [{ position: 1 }] });
 });
 
+test('close reports it even if a request has, whose error is the cause', async () => {
+  const session = await (await startFailingPool()).open();
+  await session.send('!', { position: 1 });
+  const cause = await session.request('ping').catch((thrown: unknown) => thrown);
+  await expect(session.close()).rejects.toMatchObject({ ...failed, cause, undelivered: [{ position: 1 }] });
+});
+
 test("the client's close reports it for a session that nobody has closed", async () => {
   const { open, user } = await startCommitPool({ serve: (served) => served.fail(failure) });
   const session = await open();

@@ -28,7 +28,7 @@ export function undeliveredError(loss: Loss): RSerPoolError {
   const { what, undelivered, lostCount, cause } = loss;
   const { failure } = cause;
   if (failure !== undefined)
-    return new RSerPoolError(cause.code, textWithoutCode(cause), { failure, undelivered, lostCount });
+    return new RSerPoolError(cause.code, textWithoutCode(cause), { cause, failure, undelivered, lostCount });
   const text = `${what}: ${lossText(loss)}. To handle this, catch the error of close(); its 'undelivered' lists the messages`;
   return new RSerPoolError(ErrorCode.undelivered, text, { cause, undelivered, lostCount });
 }
@@ -73,20 +73,27 @@ export class UnreportedLosses {
   }
 }
 
-/** Makes sure that one error reports a session's loss: that of a `send` or `request`, of the session's `close`, or of its client's. */
+/**
+ * Tracks what the application knows of a session's loss. The session's `close` reports a loss unless it was given up. Disposal and the
+ * client's `close` report it only if no error has, so that they do not hide that error.
+ */
 export class LossReport {
   readonly #client: UnreportedLosses;
   #loss: Loss | undefined;
-  #isSettled = false;
+  #state: 'unreported' | 'reported' | 'given-up' = 'unreported';
   #removeFromClient: (() => void) | undefined;
 
   constructor(client: UnreportedLosses) {
     this.#client = client;
   }
 
-  /** Whether the application knows of any loss already, or has given its messages up. */
+  /** Whether an error has reported the session's end, or the application has given its messages up. */
   get isSettled(): boolean {
-    return this.#isSettled || this.#client.wereReported;
+    return this.#state !== 'unreported' || this.#client.wereReported;
+  }
+
+  get isGivenUp(): boolean {
+    return this.#state === 'given-up';
   }
 
   /** Undefined until the session has ended, and if all its messages were delivered. */
@@ -96,11 +103,19 @@ export class LossReport {
 
   onLoss(loss: Loss): void {
     this.#loss = loss;
-    if (!this.#isSettled) this.#removeFromClient = this.#client.add(loss);
+    if (this.#state === 'unreported') this.#removeFromClient = this.#client.add(loss);
   }
 
-  settle(): void {
-    this.#isSettled = true;
+  onReported(): void {
+    if (!this.isGivenUp) this.#settle('reported');
+  }
+
+  giveUp(): void {
+    this.#settle('given-up');
+  }
+
+  #settle(state: 'reported' | 'given-up'): void {
+    this.#state = state;
     this.#removeFromClient?.();
     this.#removeFromClient = undefined;
   }
