@@ -67,6 +67,13 @@ test('an empty string is a state in a plain cookie too', async () => {
   expect(served.state?.text()).toBe('');
 });
 
+test('a restored state and its parts convert to their text', async () => {
+  const { session, served } = await restore({ private: '2', immutable: '{"größe":3}', public: '4' });
+  expect([Number(served.state), Number(served.stateParts?.public)]).toEqual([2, 4]);
+  expect(JSON.parse(String(session.stateParts?.immutable))).toEqual({ größe: 3 });
+  expect((served.state as Uint8Array as Buffer).toString('hex')).toBe('32');
+});
+
 test('a restored state is an ordinary Uint8Array, whose text() rejects other bytes', async () => {
   const bytes = Uint8Array.of(0xff, 1);
   const { state = assert.fail('no state') } = (await restore(bytes)).served;

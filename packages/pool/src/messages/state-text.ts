@@ -2,7 +2,10 @@
 import { textBytes } from '@rserpool/wire';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 
-/** A state, or a part of one, that was received. It is an ordinary Uint8Array, and copies of it lack `text`. */
+/**
+ * A state, or a part of one, that was received. It is a Uint8Array that converts to a string as a Buffer does, so `Number(state)` reads its
+ * text. Copies of it lack that conversion and `text`.
+ */
 export interface StateBytes extends Uint8Array {
   /** The bytes decoded as UTF-8. @throws RSerPoolError invalid-argument if they are not */
   text(): string;
@@ -14,10 +17,15 @@ export type PartsWithText<Parts> = { readonly [Name in keyof Parts]: StateBytes 
 /** It keeps a leading U+FEFF, so that every saved string reads back unchanged. */
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** Adds `text` to this array. It is not enumerable, so comparisons, copies and logs see only the bytes. */
+/** Adds `text` and `toString` to this array. They are not enumerable, so comparisons, copies and logs see only the bytes. */
 export function withText(bytes: Uint8Array): StateBytes {
-  const value = (): string => decodeState(bytes);
-  return Object.defineProperty(bytes, 'text', { value, configurable: true }) as StateBytes;
+  const text = (): string => decodeState(bytes);
+  const toString = (...range: Parameters<Buffer['toString']>): string =>
+    Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString(...range);
+  return Object.defineProperties(bytes, {
+    text: { value: text, configurable: true },
+    toString: { value: toString, configurable: true },
+  }) as StateBytes;
 }
 
 function decodeState(bytes: Uint8Array): string {
