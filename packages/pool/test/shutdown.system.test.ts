@@ -23,6 +23,20 @@ describe.skipIf(lacks(missingPosix('SIGTERM')))('at SIGTERM', () => {
     expect([await reply, await server.ended]).toEqual(['done', 'SIGTERM']);
   });
 
+  test("the program's own drain finishes before the signal ends the process", async () => {
+    const { server, reply } = await startWorking({ drainsFirst: true, drainTimeoutMs: 10 });
+    expect([await reply, await server.ended]).toEqual(['done', 'SIGTERM']);
+  });
+
+  test('a `once` listener that runs before the server can drain it and clean up', async () => {
+    const { server, reply } = await startWorking({ listener: 'is prepended', drainTimeoutMs: 10 });
+    expect([await reply, await server.report()]).toEqual([
+      'done',
+      { drains: 1, warnings: [], cleanup: 'done' },
+    ]);
+    expect(await server.ended).toBe(0);
+  });
+
   test.each(['drains', 'drains later'])(
     'a listener that %s has its own limit, and there is one drain and no warning',
     async (listener) => {

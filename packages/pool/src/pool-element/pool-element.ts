@@ -345,7 +345,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
    * Shuts the server down gracefully. The server leaves its pool and accepts no new sessions. Within a quarter of the time it emits 'drain'
    * on each open session. After four fifths of the time it closes the remaining sessions, and their clients continue at another server from
    * the state that was saved last. Messages that `serve` has not read by the end are logged as a warning before the promise resolves.
-   * By default, SIGTERM starts a drain; a call of this method takes it over.
+   * By default, SIGTERM starts a drain; a call of this method takes it over. A SIGTERM during your own drain waits for it.
    * @param timeoutMs The limit for the whole shutdown, whether or not a registrar answers. Default: the option `drainTimeoutMs`.
    * @throws `RSerPoolError` with the code `invalid-argument` if `timeoutMs` is negative or not a number.
    * @example
@@ -398,7 +398,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     const { drainTimeoutMs = defaultDrainTimeoutMs } = this.#options;
     const leave = (): Promise<Initiator> =>
       this.#departure.bySignal((replaced) => this.#drain(drainTimeoutMs, replaced));
-    drainOnSignals({ signal: this.signal, leave }, this.#options, (...entry) =>
+    drainOnSignals({ signal: this.#departure.finished, leave }, this.#options, (...entry) =>
       this.#network.host.log(...entry),
     );
   }

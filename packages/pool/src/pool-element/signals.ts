@@ -1,6 +1,6 @@
 // Servers leave their pools when the process is told to end, and then decide together whether it ends.
 import { constants } from 'node:os';
-import { nextTurn } from '@rserpool/runtime';
+import { nextTurn, queueMicrotask } from '@rserpool/runtime';
 import { check, flag, listOf } from '../options/check-options.ts';
 import type { Checks } from '../options/check-options.ts';
 import type { Log } from '../log.ts';
@@ -62,6 +62,8 @@ const watched = new Map<NodeJS.Signals, Map<Leaver, Shutdown>>();
 const draining = new Map<NodeJS.Signals, AfterDrain>();
 /** Signals that end the process after the drain. */
 const fatal = new Set<NodeJS.Signals>();
+/** By signal: the listeners that were removed in the present synchronous run. Node does that to a `once` listener that runs ahead of ours. */
+const justRemoved = new Map<NodeJS.Signals, object[]>();
 
 export function drainOnSignals(
   leaver: Leaver,
@@ -80,6 +82,7 @@ function afterDrainOf(exitAfterDrain: boolean | undefined): AfterDrain {
 
 function drainOn(signal: NodeJS.Signals, element: Leaver, shutdown: Shutdown): void {
   const elements = watched.get(signal) ?? new Map<Leaver, Shutdown>();
+  if (watched.size === 0) process.on('removeListener', onListenerRemoved);
   // In front of the others, since Node removes a `once` listener before it calls it.
   if (!watched.has(signal))
     process.prependListener(signal, Object.assign(onSignal, { [drainListener]: true }));
@@ -99,8 +102,17 @@ function onSignal(signal: NodeJS.Signals = 'SIGTERM'): void {
   const leavers = [...(watched.get(signal) ?? [])];
   const isChosen = (rule: AfterDrain): boolean => leavers.some(([, { afterDrain }]) => afterDrain === rule);
   const afterDrain = draining.get(signal) ?? afterDrains.find(isChosen) ?? 'exit-if-no-listener';
-  if (endsProcess(afterDrain, process.listeners(signal))) fatal.add(signal);
+  // During a drain, a removed listener has had its turn already, and may be emitting the signal again.
+  const ranBefore = draining.has(signal) ? [] : (justRemoved.get(signal) ?? []);
+  if (endsProcess(afterDrain, [...ranBefore, ...process.listeners(signal)])) fatal.add(signal);
   if (!draining.has(signal)) void drainAll(signal, leavers, afterDrain);
+}
+
+function onListenerRemoved(event: string | symbol, listener: object): void {
+  const signal = event as NodeJS.Signals;
+  if (!watched.has(signal)) return;
+  justRemoved.set(signal, [...(justRemoved.get(signal) ?? []), listener]);
+  queueMicrotask(() => justRemoved.delete(signal));
 }
 
 function endsProcess(afterDrain: AfterDrain, listeners: readonly object[]): boolean {
@@ -151,4 +163,5 @@ function raise(signal: NodeJS.Signals, afterDrain: AfterDrain): void {
 function unwatch(signal: NodeJS.Signals): void {
   watched.delete(signal);
   process.off(signal, onSignal);
+  if (watched.size === 0) process.off('removeListener', onListenerRemoved);
 }

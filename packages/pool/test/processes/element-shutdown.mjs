@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PoolElement } from 'rserpool';
 
-const { listener, ...options } = JSON.parse(process.argv[2]);
+const { listener, drainsFirst, ...options } = JSON.parse(process.argv[2]);
 const seen = { drains: 0, warnings: [] };
 const log = (level, event) => level === 'warn' && seen.warnings.push(event);
 const terminate = () => process.kill(process.pid, 'SIGTERM');
@@ -14,6 +14,7 @@ async function serve(session) {
     void session.close();
   });
   for await (const message of session) {
+    if (drainsFirst) void server.drain(100_000);
     terminate();
     await sleep(200);
     await session.commit(message, { reply: 'done' });
@@ -41,5 +42,10 @@ const listeners = {
   'does nothing': () => undefined,
 };
 if (listener in listeners) process.once('SIGTERM', listeners[listener]);
+if (listener === 'is prepended')
+  process.prependOnceListener('SIGTERM', async () => {
+    await server.drain(100_000);
+    seen.cleanup = await sleep(50, 'done');
+  });
 process.once('beforeExit', () => console.log(JSON.stringify(seen)));
 if (server !== undefined) console.log('{}');

@@ -7,6 +7,7 @@ const cleanedUp = 7;
 
 test.each([
   ['none', {}, 'SIGTERM'],
+  ['none', { drainsFirst: true }, 'SIGTERM'],
   ['cleans up', {}, cleanedUp],
   ['counts listeners, and cleans up', {}, cleanedUp],
   ['sends the signal again', {}, 'SIGTERM'],

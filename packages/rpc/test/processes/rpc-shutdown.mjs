@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { serve } from 'rserpool/rpc';
 
-const { neighbour, secondServer, ...options } = JSON.parse(process.argv[2]);
+const { neighbour, secondServer, drainsFirst, ...options } = JSON.parse(process.argv[2]);
 const timer = setInterval(() => undefined, 1_000);
 const bus = new EventEmitter();
 
@@ -32,6 +32,7 @@ const neighbours = {
 };
 
 function pay() {
+  if (drainsFirst) void server.drain();
   process.kill(process.pid, 'SIGTERM');
   return sleep(100, 'paid');
 }
