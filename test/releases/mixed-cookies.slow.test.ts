@@ -56,19 +56,37 @@ test.each([
   },
 );
 
-test('a client without commits logs that a keyless server of 0.8.0 has misread its cookie', async () => {
-  const { register, open } = await startPool('TCP');
-  async function serve(served: ServedSession): Promise<void> {
-    for await (const message of served) served.saveState(message.data);
+async function saveAndEcho(served: ServedSession): Promise<void> {
+  for await (const message of served) {
+    served.saveState(message.data);
+    await served.send(message.data);
   }
-  const first = await register('today', { commits: false, cookies: undefined, key, serve });
+}
+
+test('a client without commits ends when a keyless server of 0.8.0 has misread its cookie', async () => {
+  const { register, open } = await startPool('TCP');
+  const options = { commits: false, cookies: undefined, serve: saveAndEcho };
+  const first = await register('today', { ...options, key });
   const events: string[] = [];
   const session = await open('today', { commits: false }, (_level, event) => events.push(event));
-  await Promise.all([once(session, 'cookie'), session.send('a')]);
-  await register('0.8.0', { commits: false, cookies: undefined, serve });
+  await session.request('a');
+  await register('0.8.0', options);
   await Promise.all([once(session, 'failover'), first.abort()]);
-  await session.send('b');
-  await until(() => expect(events).toContain('state misread'));
+  const [sent, reply] = [session.send('b'), session.request('c')];
+  await expect(reply).rejects.toThrow(/\[state-refused].*has taken the session's encrypted cookie/);
+  await sent;
+  await expect(session.close()).rejects.toThrow('1 message was not delivered');
+  expect(events).toContain('state misread');
+});
+
+test('a client of 0.8.0 without commits leaves a server that has no key, and continues at another', async () => {
+  const { register, open } = await startPool('TCP');
+  const options = { commits: false, cookies: undefined, serve: saveAndEcho };
+  await register('today', options);
+  const session = await open('0.8.0', { commits: false });
+  await register('0.8.0', options);
+  expect((await session.request('a', { timeoutMs: patienceMs })).text()).toBe('a');
+  expect(session.state.failovers).toBe(1);
 });
 
 test('a server of 0.8.0 refuses the largest encrypted state, which continues at this tree', async () => {

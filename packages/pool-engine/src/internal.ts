@@ -33,5 +33,4 @@ export { resealedCookie } from './session/cookies/resealed-cookie.ts';
 export type { CommitSessionOptions, SavedSession } from './session/commits/commit-session-engine.ts';
 export { ServedCommitSession } from './session/commits/served-commit-session.ts';
 export type { CommitParts, ServedCommitHandler } from './session/commits/served-commit-session.ts';
-export { stateRefusedText } from './session/cookies/state-refusals.ts';
 export type { LossCause } from './session/plain/lost-messages.ts';

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { until } from '@rserpool/testkit/until';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { sealToken } from '../src/index.ts';
@@ -85,9 +86,47 @@ describe('a server without a key', () => {
         code: 'session-failed',
         failure: { code: 'no-state-key', message: expect.stringContaining('RSERPOOL_KEY') as unknown },
       });
-      expect(warnings.get('serve threw')).toMatch(/set RSERPOOL_KEY.*cookies: 'plain'/);
+      expect(warnings.get('serve threw')).toMatch(/0\.8\.0.*cookies: 'plain'.*set RSERPOOL_KEY/);
     },
   );
+
+  async function answer(served: ServedSession): Promise<void> {
+    served.on('drain', () => void served.close());
+    for await (const message of served) await served.send(message.data);
+  }
+  const noStateKey = { code: 'session-failed', failure: { code: 'no-state-key' } };
+
+  test.each<[string, (served: ServedSession) => unknown]>([
+    ['after its close', (served) => answer(served).then(() => served.saveState('40'))],
+    ['in a listener', (served) => answer(served.on('drain', () => served.saveState('40')))],
+    [
+      'and catches the error',
+      (served) => answer(served).then(() => expect(() => served.saveState('40')).toThrow('has no key')),
+    ],
+  ])('ends a session without commits if it saves a state at a handover, %s', async (_, serve) => {
+    const { open, element, addServer } = await startPool({ commits: false, serve });
+    const session = await open({ commits: false });
+    await session.request('40');
+    await addServer({ commits: false, cookies: undefined, serve });
+    await Promise.all([once(session, 'close'), element.drain(60_000)]);
+    await expect(session.request('2')).rejects.toMatchObject(noStateKey);
+    await expect(session.close()).rejects.toMatchObject(noStateKey);
+  });
+
+  test.each<[string, (served: ServedSession) => unknown]>([
+    ['before the first message', (served) => served.saveState('0')],
+    [
+      'for a message',
+      async (served) => {
+        for await (const message of served) served.saveState(message.data);
+      },
+    ],
+  ])('tells a client without commits that only sends, if it saves a state %s', async (_, serve) => {
+    const session = await (await startPool({ commits: false, serve })).open({ commits: false });
+    await Promise.all([once(session, 'close'), session.send('1').catch(() => undefined)]);
+    await expect(session.close()).rejects.toMatchObject(noStateKey);
+    expect(session.state.failovers).toBe(0);
+  });
 });
 
 describe('no server takes the other kind of cookie for a state', () => {
@@ -140,6 +179,11 @@ describe('sealToken', () => {
     const stateless = (await (await startPool({})).open()).save();
     for (const token of [stateless, await tokenOf({ key })])
       expect(sealToken(token, { pool, key })).toBe(token);
+  });
+
+  test("says that the bytes of cookies.keys do not work as 'key'", async () => {
+    const token = await tokenOf({ cookies: keysOf(1) });
+    expect(() => sealToken(token, { pool, key: '01'.repeat(32) })).toThrow("do not work as 'key'");
   });
 
   test('rejects a token of another key or pool', async () => {

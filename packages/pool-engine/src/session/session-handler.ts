@@ -57,9 +57,9 @@ export type SessionEnd =
   | 'closed'
   /** `abort` was called. */
   | 'aborted'
-  /** An element has refused the session's state, and no other has accepted it in time. */
+  /** An element has refused the session's state, and no other has accepted it in time; or one has misread it. */
   | 'state-refused'
-  /** The server has called `fail`. */
+  /** The server has called `fail`, or has no state key. */
   | 'session-failed'
   /** No element was found before the deadline: the reason of the last attempt. */
   | SelectionFailure;

@@ -3,11 +3,12 @@ import type {
   AsapMessage,
   MessageTransport,
   PoolHandle,
+  SessionFailure,
   SessionHello,
   SessionNotice,
   SessionWelcome,
 } from '@rserpool/wire';
-import { CauseCode, causeOfNotice, noticeOfCause, poolHandleText } from '@rserpool/wire';
+import { CauseCode, causeOfNotice, failureOfCause, noticeOfCause, poolHandleText } from '@rserpool/wire';
 import type { Host } from '../port/host.ts';
 
 /** The ASAP message that carries a notice. */
@@ -27,6 +28,11 @@ export function helloFor(
 
 export function noticesOf({ causes }: AsapError): SessionNotice[] {
   return causes.flatMap((cause) => noticeOfCause(cause) ?? []);
+}
+
+/** A Failure is the second cause, after a final Receipt. */
+export function failureOf({ causes: [, cause] }: AsapError): SessionFailure | undefined {
+  return cause && failureOfCause(cause);
 }
 
 /** Whether an element says "reject and try another". */

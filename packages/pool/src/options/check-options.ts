@@ -32,6 +32,11 @@ export function wrongArgument(what: string, expected: string, value: unknown): R
   return new RSerPoolError(ErrorCode.invalidArgument, `${what}: expected ${expected}, got ${got}`);
 }
 
+/** For an option that is wrong whatever its value is. @param text says why, and what to do */
+export function misplacedOption(name: string, text: string): RSerPoolError {
+  return new RSerPoolError(ErrorCode.invalidArgument, `${name}: ${text}`);
+}
+
 /** JavaScript callers can call a constructor that TypeScript calls private. */
 export function wrongConstructor(got: string, expected: string): RSerPoolError {
   return new RSerPoolError(ErrorCode.invalidArgument, `${got}: use 'await ${expected}(options)'`);

@@ -9,6 +9,7 @@ import { checkedState, isBytes, sendState } from '../messages/state-parts.ts';
 import type { SavedState } from '../messages/state-parts.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { deferred, waitAtMost } from '../waiting.ts';
+import { MissingStateKeyError } from './missing-state-key.ts';
 import type { ServedSessionClosed, ServedSessionEndReason } from './served-session-types.ts';
 import { endReasonOf } from './serving-mode.ts';
 import type { ServingMode, SessionParts } from './serving-mode.ts';
@@ -91,7 +92,13 @@ export class PlainServing implements ServingMode {
   saveState(given: SavedState): void {
     this.#session.restored.onSaved();
     const state = checkedState(given);
-    sendState(state, () => (isBytes(state) ? this.engine.sendCookie(state) : this.engine.sendParts(state)));
+    try {
+      sendState(state, () => (isBytes(state) ? this.engine.sendCookie(state) : this.engine.sendParts(state)));
+    } catch (thrown) {
+      // At once, since the client would otherwise move on without its state if the exception is caught, or comes out late.
+      if (thrown instanceof MissingStateKeyError) this.engine.failForGood(MissingStateKeyError.failure);
+      throw thrown;
+    }
   }
 
   commit(): never {

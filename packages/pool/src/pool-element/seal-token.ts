@@ -41,7 +41,7 @@ export function sealToken(token: string, options: SealTokenOptions): string {
   if (stored === undefined || keys.some(({ seal }) => seal.open(stored, pool).ok)) return token;
   if (sealedHeaderOf(stored) !== undefined) {
     const message =
-      "sealToken: the token is not plain, and this key does not open it; give the servers its key too, as in 'new,old'";
+      "sealToken: the token is not plain, and this key does not open it. If its servers have the option 'cookies', keep that: the token needs no conversion, and the bytes of 'cookies.keys' do not work as 'key'. If they had another 'key', list both, as in 'new,old'";
     throw new RSerPoolError(ErrorCode.stateRefused, message);
   }
   const order = { sessionId: randomBytes(8).readBigUInt64BE(), sequence: 1 };

@@ -19,6 +19,7 @@ import { decodeParted } from '../cookies/parted-cookie-format.ts';
 import type { ElementConnection, SessionElement } from '../search/element-connection.ts';
 import type { FailoverReason } from '../session-handler.ts';
 import {
+  failureOf,
   isRejection,
   isStateRefusal,
   isWantedElement,
@@ -26,7 +27,7 @@ import {
   noticeMessage,
 } from '../session-notices.ts';
 import type { SessionEngineOptions } from '../session-options.ts';
-import { commitNoticeMessage, failureOf, noticeOf } from './commit-message.ts';
+import { commitNoticeMessage, noticeOf } from './commit-message.ts';
 
 /** A commit of which all parts have arrived. */
 export interface Commit {

@@ -1,5 +1,5 @@
-import { causeOfCommitNotice, commitNoticeOfCause, failureOfCause, noticeOfCause } from '@rserpool/wire';
-import type { AsapError, CommitNotice, SessionFailure, SessionNotice } from '@rserpool/wire';
+import { causeOfCommitNotice, commitNoticeOfCause, noticeOfCause } from '@rserpool/wire';
+import type { AsapError, CommitNotice, SessionNotice } from '@rserpool/wire';
 import { checkMessage } from '../../port/association.ts';
 import type { Message } from '../../port/association.ts';
 import { TransportError } from '../../port/transport-error.ts';
@@ -13,11 +13,6 @@ export function commitNoticeMessage(notice: CommitNotice): AsapError {
 /** In a session with commits, each notice has a message of its own. */
 export function noticeOf({ causes: [cause] }: AsapError): CommitNotice | SessionNotice | undefined {
   return cause && (commitNoticeOfCause(cause) ?? noticeOfCause(cause));
-}
-
-/** A Failure is the second cause, after a final Receipt. */
-export function failureOf({ causes: [, cause] }: AsapError): SessionFailure | undefined {
-  return cause && failureOfCause(cause);
 }
 
 /**

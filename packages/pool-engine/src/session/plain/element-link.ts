@@ -151,13 +151,18 @@ export class ElementLink {
     this.#offeredToJoin = true;
   }
 
+  /** All the application's messages on this link, whatever the element has made of them. */
+  takeAll(): Unprocessed {
+    return this.#sent.takeUnread(new Map());
+  }
+
   /**
    * The application's messages that the element has not processed, once the association is down. An element that rejects the session
    * before its first answer has processed none. Otherwise its receipt says which, and without one only the transport does.
    * @param handedBack the messages that the element's transport has not acknowledged
    */
   takeUnprocessed(wasRejected: boolean, handedBack: readonly Message[]): Unprocessed {
-    if (wasRejected && !this.#sent.isAnswered) return this.#sent.takeUnread(new Map());
+    if (wasRejected && !this.#sent.isAnswered) return this.takeAll();
     if (this.#finalReceipt !== undefined) return this.#sent.takeUnread(this.#finalReceipt.readCounts);
     const messages = handedBack.filter(({ payloadProtocolId }) => payloadProtocolId !== PayloadProtocol.asap);
     return { messages, lostCount: 0 };

@@ -1,3 +1,4 @@
+import type { SessionFailure } from '@rserpool/wire';
 import { MessageProgress } from './message-progress.ts';
 import type { SavedState } from './message-progress.ts';
 import type { ServedSessionHandler } from '../served-session-handler.ts';
@@ -84,9 +85,9 @@ export class ReceiptSender {
     this.#user.sendEndReceipt('closing', this.#unprocessedCount('closed'));
   }
 
-  sendFinal(status: FinalStatus): void {
+  sendFinal(status: FinalStatus, failure?: SessionFailure): void {
     if (status === 'closed' && !this.#hasCurrentMessage) this.#sendLateState();
-    this.#user.sendEndReceipt(status, this.#unprocessedCount(status));
+    this.#user.sendEndReceipt(status, this.#unprocessedCount(status), failure);
     this.onReceiptsEnded(status);
   }
 

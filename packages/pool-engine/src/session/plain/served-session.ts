@@ -1,4 +1,10 @@
-import type { AsapError, AsapMessage, PoolElementParameter, SessionHello } from '@rserpool/wire';
+import type {
+  AsapError,
+  AsapMessage,
+  PoolElementParameter,
+  SessionFailure,
+  SessionHello,
+} from '@rserpool/wire';
 import { CauseCode } from '@rserpool/wire';
 import { PayloadProtocol } from '../../port/association.ts';
 import type { Association, AssociationHandler, Message, ProgressDirection } from '../../port/association.ts';
@@ -57,6 +63,8 @@ export class ServedSession implements AssociationHandler {
   #messageSeen = false;
   readonly #closing = new ClosingState();
   #localEnd: LocalEnd | undefined;
+  /** What the user was sent by `failForGood`. */
+  #failure: SessionFailure | undefined;
   #closeWatchdog: CloseWatchdog | undefined;
   readonly #cookies: IssuedCookies;
   #userJoins = false;
@@ -275,12 +283,23 @@ export class ServedSession implements AssociationHandler {
 
   /** Ends the session because the application has failed. To the user this is an abort, if possible with a receipt. */
   fail(): void {
+    if (this.#failure !== undefined) return; // an abort could overtake it
     // A receipt behind a full send buffer would delay the failover.
     const canTell = this.#ended ? this.awaitsOutcome : this.#user.wantsReceipts && !this.#user.isCongested;
     if (canTell) {
       this.#endAs('failed');
       this.#sendFinalReceipt('failed');
     } else this.abort();
+  }
+
+  /** As `fail`, but tells the user why, so that it tries no other element. Users of 0.8.0 and RSPLIB do not learn that, and fail over. */
+  failForGood(failure: SessionFailure): void {
+    const canTell = this.#ended ? this.awaitsOutcome : this.#user.getsNotices;
+    if (canTell) {
+      this.#failure = failure;
+      this.#endAs('failed');
+      this.#sendFinalReceipt('failed');
+    } else this.fail();
   }
 
   /** Ends the session at once. To the user this is a failure. */
@@ -365,7 +384,7 @@ export class ServedSession implements AssociationHandler {
 
   #sendFinalReceipt(status: 'closed' | 'failed'): void {
     this.#closing.apply('end');
-    this.#receipts.sendFinal(status);
+    this.#receipts.sendFinal(status, this.#failure);
     this.#user.close();
     this.#closeWatchdog?.progressed();
     this.#receipts.returnQueue();

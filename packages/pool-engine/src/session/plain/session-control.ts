@@ -1,4 +1,4 @@
-import type { AsapError, AsapMessage, BusinessCard, SessionWelcome } from '@rserpool/wire';
+import type { AsapError, AsapMessage, BusinessCard, SessionFailure, SessionWelcome } from '@rserpool/wire';
 import { asapMessages } from '@rserpool/wire';
 import { ControlChannel } from '../control-channel.ts';
 import { CookieStore } from '../cookies/cookie-store.ts';
@@ -7,7 +7,14 @@ import type { ElementConnection } from '../search/element-connection.ts';
 import { ElementLink } from './element-link.ts';
 import type { ElementSearch } from '../search/element-search.ts';
 import type { SessionHandler } from '../session-handler.ts';
-import { helloFor, isRejection, isStateRefusal, logWrongPool, noticesOf } from '../session-notices.ts';
+import {
+  failureOf,
+  helloFor,
+  isRejection,
+  isStateRefusal,
+  logWrongPool,
+  noticesOf,
+} from '../session-notices.ts';
 import type { SessionEngineOptions } from '../session-options.ts';
 
 /** Why an element does not serve the session. */
@@ -17,6 +24,10 @@ export interface SessionControlOwner extends Pick<SessionHandler, 'onCookie' | '
   isClosing(): boolean;
   onRejected(link: ElementLink, rejection: Rejection): void;
   onCommitsRequired(link: ElementLink): void;
+  /** The element has ended the session for good. */
+  onFailure(link: ElementLink, failure: SessionFailure): void;
+  /** The element has taken the sealed cookie for the state itself. */
+  onStateMisread(link: ElementLink): void;
   onFlood(): void;
 }
 
@@ -77,11 +88,13 @@ export class SessionControl {
 
   /** A closing session stores cookies too, because its close may have to continue at another element. */
   #onCookie(link: ElementLink, cookie: Uint8Array): void {
-    link.answered();
     if (this.#unansweredCookie !== undefined && wasMisread(this.#unansweredCookie, cookie)) {
       const { elementId } = link.connection.element;
       this.#options.host.log('error', 'state misread', { text: misreadCookieText, elementId });
+      this.#owner.onStateMisread(link);
+      return;
     }
+    link.answered();
     this.#unansweredCookie = undefined;
     const isStored = this.cookies.store(cookie);
     if (this.#owner.isClosing()) return;
@@ -118,6 +131,11 @@ export class SessionControl {
     for (const notice of notices) {
       if (notice.type === 'receipt') link.onReceipt(notice);
       if (notice.type === 'welcome') this.#onWelcome(link, notice);
+    }
+    const failure = failureOf(message);
+    if (failure !== undefined) {
+      this.#owner.onFailure(link, failure);
+      return;
     }
     if (notices.length === message.causes.length) return;
     host.log('info', 'element reports an error', { codes: message.causes.map(({ code }) => code) });

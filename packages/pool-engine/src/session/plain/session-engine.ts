@@ -1,4 +1,5 @@
 import { asapMessages } from '@rserpool/wire';
+import type { SessionFailure } from '@rserpool/wire';
 import { PayloadProtocol, checkMessage } from '../../port/association.ts';
 import type { Message, NetworkPath } from '../../port/association.ts';
 import type { DownReason } from '../../port/channel.ts';
@@ -6,7 +7,8 @@ import type { Timer } from '../../port/host.ts';
 import { CloseWatchdog } from '../close-watchdog.ts';
 import { checkIsNotControl } from '../control-channel.ts';
 import type { CookieStore } from '../cookies/cookie-store.ts';
-import { StateRefusals } from '../cookies/state-refusals.ts';
+import { misreadCookieText } from '../cookies/misread-cookie.ts';
+import { StateRefusals, stateRefusedText } from '../cookies/state-refusals.ts';
 import type { StateVerdict } from '../cookies/state-refusals.ts';
 import { DeliveryAttempts } from './delivery-attempts.ts';
 import type { ElementConnection } from '../search/element-connection.ts';
@@ -67,6 +69,9 @@ export class SessionEngine {
   /** The current failover. */
   #failover: { readonly event: FailoverStarted; readonly noticedAtMs: number } | undefined;
   #end: SessionEnd = 'closed';
+  /** Set with the end 'session-failed'. */
+  #failure: SessionFailure | undefined;
+  #wasStateMisread = false;
   #closeWatchdog: CloseWatchdog | undefined;
   /** Whether the current close fails over if its element ends the session without reading all messages. */
   #retriesRejectedClose = false;
@@ -103,6 +108,15 @@ export class SessionEngine {
         if (!this.#wasServed) this.#search.markIncompatible(connection.element.elementId);
         handler.onCommitsRequired?.();
       },
+      onFailure: (link, failure) => {
+        this.#failure = failure;
+        this.#endAtElement(link, 'session-failed');
+      },
+      // No other element is tried, because the application may already have replies that stem from the wrong state.
+      onStateMisread: (link) => {
+        this.#wasStateMisread = true;
+        this.#endAtElement(link, 'state-refused');
+      },
       onFlood: () => this.#leave('misbehaved', false),
     });
     this.#attempts = new DeliveryAttempts(this.#options.maxDeliveryAttempts);
@@ -121,6 +135,12 @@ export class SessionEngine {
   /** Whether an element has refused the cookie, and none is known to have accepted it since. */
   get isStateRefused(): boolean {
     return this.#refusals.isRefused;
+  }
+
+  /** Why the session cannot continue with its state; undefined unless an element has refused or misread that. */
+  get stateProblem(): string | undefined {
+    if (this.#wasStateMisread) return misreadCookieText;
+    return this.isStateRefused ? stateRefusedText : undefined;
   }
 
   /** Why `onClosed` has reported undelivered messages. */
@@ -244,14 +264,8 @@ export class SessionEngine {
   /** Ends the session at once. */
   abort(): void {
     if (this.#phase === 'closed') return;
-    if (this.#link === undefined) {
-      this.#endWithoutElement('aborted');
-      return;
-    }
-    this.#end = 'aborted';
-    this.#phase = 'closing';
-    this.#watchdog.stop();
-    this.#abortLink(this.#link, 'requested', false);
+    if (this.#link === undefined) this.#endWithoutElement('aborted');
+    else this.#endAtElement(this.#link, 'aborted');
   }
 
   /** Checks a message before it is queued, while the caller can still get an error. */
@@ -334,7 +348,9 @@ export class SessionEngine {
     this.#departure = undefined;
     this.#watchdog.stop();
     const wasRejected = departure.reason === 'rejected';
-    const { messages, lostCount } = link.takeUnprocessed(wasRejected, handedBack);
+    const { messages, lostCount } = this.#wasStateMisread
+      ? link.takeAll()
+      : link.takeUnprocessed(wasRejected, handedBack);
     const unprocessed = { messages: this.#requests.without(messages), lostCount };
     const inDoubtCount = link.unconfirmedCount - unprocessed.messages.length;
     if (inDoubtCount > 0 && elementFailures.includes(departure.reason))
@@ -481,6 +497,13 @@ export class SessionEngine {
     else this.#watchdog.stop();
   }
 
+  #endAtElement(link: ElementLink, code: SessionEnd): void {
+    this.#end = code;
+    this.#phase = 'closing';
+    this.#watchdog.stop();
+    this.#abortLink(link, 'requested', false);
+  }
+
   #endWithoutElement(code: SessionEnd): void {
     this.#end = code;
     this.#refusals.stop();
@@ -503,7 +526,13 @@ export class SessionEngine {
       [...unprocessed.messages, ...this.#outbox.takeAll()],
       cause,
     );
-    this.#handler.onClosed({ code, undelivered: messages, ...(lostCount > 0 && { lostCount }) });
+    const failure = code === 'session-failed' ? this.#failure : undefined;
+    this.#handler.onClosed({
+      code,
+      ...(failure && { failure }),
+      undelivered: messages,
+      ...(lostCount > 0 && { lostCount }),
+    });
   }
 }
 

@@ -1,5 +1,11 @@
-import type { AsapMessage, SessionHello, SessionReceipt, SessionWelcome } from '@rserpool/wire';
-import { causeOfNotice } from '@rserpool/wire';
+import type {
+  AsapMessage,
+  SessionFailure,
+  SessionHello,
+  SessionReceipt,
+  SessionWelcome,
+} from '@rserpool/wire';
+import { causeOfFailure, causeOfNotice } from '@rserpool/wire';
 import type { Association, Message } from '../../port/association.ts';
 import { ControlChannel } from '../control-channel.ts';
 import type { ControlChannelHandler, ControlChannelOptions } from '../control-channel.ts';
@@ -47,6 +53,11 @@ export class UserLink {
 
   get wantsReceipts(): boolean {
     return this.#kind === 'wants-receipts';
+  }
+
+  /** Also true while it is unknown whether the user understands them. */
+  get getsNotices(): boolean {
+    return this.#kind !== 'plain';
   }
 
   get isCongested(): boolean {
@@ -100,8 +111,15 @@ export class UserLink {
   }
 
   /** @param unreadCount how many of the last messages go back to the user */
-  sendEndReceipt(status: Exclude<SessionReceipt['status'], 'open'>, unreadCount: number): void {
-    if (this.#kind !== 'plain') this.sendInOrder(noticeMessage(this.#receipt(status, unreadCount)));
+  sendEndReceipt(
+    status: Exclude<SessionReceipt['status'], 'open'>,
+    unreadCount: number,
+    failure?: SessionFailure,
+  ): void {
+    if (!this.getsNotices) return;
+    const receipt = causeOfNotice(this.#receipt(status, unreadCount));
+    const causes = failure === undefined ? [receipt] : [receipt, causeOfFailure(failure)];
+    this.sendInOrder({ type: 'error', causes });
   }
 
   sendRejection(code: number, unreadCount: number): void {
