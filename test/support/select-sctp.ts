@@ -7,7 +7,6 @@ const withDefaultTransport = [
   '/test/product/manual/',
   '/test/product/packed/',
   '/packages/gateway/test/system/manual.',
-  '/packages/pool/test/manual-upload.',
   '/packages/pool/test/transport-choice.',
   '/packages/rpc/test/mistakes.',
   '/default-ports.',
