@@ -38,3 +38,16 @@ test.each([
   await run(client, { user, console: { log: (text: string) => printed.push(text) } });
   expect([printed, new Set(scenes).size, scenes.length]).toEqual([['holiday is done'], 60, renderCount]);
 });
+
+test('a step that throws ends the job, and the client gets the reason', async () => {
+  let renderCount = 0;
+  const render = (): Promise<void> => Promise.reject(new Error(`failure ${++renderCount}`));
+  const console = { error: () => undefined };
+  const serve = (await run(`${server}; return serve;`, { render, console })) as (
+    session: ServedSession,
+  ) => Promise<void>;
+  const pool = await startCommitPool({ serve });
+  const result = run(client, { user: { openSession: () => pool.open() } });
+  await expect(result).rejects.toMatchObject({ code: 'session-failed', failure: { code: 'render-failed' } });
+  expect(renderCount).toBe(1);
+});
