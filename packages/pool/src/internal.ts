@@ -33,6 +33,7 @@ export {
   poolName,
   rejectUnknownOption,
   text,
+  misplacedOption,
   wrongArgument,
 } from './options/check-options.ts';
 export type { Check, Checks, Given, OrUndefined } from './options/check-options.ts';

@@ -9,7 +9,8 @@ const servers = {
   with: { commits: true, serve: join },
   without: { commits: false, serve: echo('plain') },
 } as const;
-const addOption = /^\[no-element\].*has not agreed to 'commits'.*pass 'commits: false' to openSession/;
+const addOption =
+  /^\[no-element\].*has not agreed to 'commits'.*pass 'commits: false' to openSession.*'resend: false'/;
 const removeOption = /^\[no-element\].*remove 'commits: false' from openSession/;
 
 describe.each<[string, SessionOptions]>([

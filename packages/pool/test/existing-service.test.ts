@@ -77,8 +77,14 @@ test.each<[Partial<PoolElementOptions>, string]>([
     "service: expected a protocol and a port, like 'udp:5060' or 'tcp:10.0.0.7:8080', got 'http:80'",
   ],
   [{ service: 'udp:10.0.0.7' }, "got 'udp:10.0.0.7'"],
-  [{ service: 'tcp:80', serve: () => undefined }, "serve: expected nothing, since 'service' names a server"],
-  [{ service: 'tcp:80', advertise: { users: '10.0.0.7:80' } }, 'advertise.users: expected nothing'],
+  [
+    { service: 'tcp:80', serve: () => undefined },
+    "serve: this option is for sessions, but 'service' names a server",
+  ],
+  [
+    { service: 'tcp:80', advertise: { users: '10.0.0.7:80' } },
+    "advertise.users: the option 'service' already sets",
+  ],
   [{}, 'serve: expected a function, got nothing'],
 ])('%j is refused at once', async (options, text) => {
   await expect(PoolElement.register({ pool: 'P', log: silent, ...options })).rejects.toThrow(text);

@@ -25,7 +25,7 @@ test('options that could be inherited are an error', async () => {
 
 test("'capacity' without a policy module is an error", async () => {
   await expect(startElement([await startRegistrar()], { serve: echo('a'), capacity: 2 })).rejects.toThrow(
-    "capacity: expected nothing, since only a 'policyModule' reads it",
+    "capacity: only a 'policyModule' reads this option",
   );
 });
 

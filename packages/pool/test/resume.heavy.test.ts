@@ -63,7 +63,12 @@ describe('a token', () => {
   });
 
   test.each([
-    ['another key', { cookies: keysOf(2) }, 'state-refused', /refused the session's state/],
+    [
+      'another key',
+      { cookies: keysOf(2) },
+      'state-refused',
+      /refused the session's state.*plain cookie of 0.8.0/,
+    ],
     ['no resumption', { resumable: false }, 'no-element', /'resumable: true'/],
   ])('opens no session at a server with %s', async (_name, options, code, cause) => {
     ignoreStalls();
@@ -132,11 +137,15 @@ test("without commits, 'resumable', 'from' and 'position' are errors", async () 
     commits: false,
     serve: (session) => echo('x')((served = session)),
   });
-  await expect(addServer({ commits: false, resumable: true })).rejects.toThrow('resumable: expected nothing');
-  await expect(open({ commits: false, from: 'token' })).rejects.toThrow('from: expected nothing');
+  await expect(addServer({ commits: false, resumable: true })).rejects.toThrow(
+    'resumable: only a server with commits',
+  );
+  await expect(open({ commits: false, from: 'token' })).rejects.toThrow('from: only a session with commits');
   const session = await open({ commits: false });
-  await expect(session.request('a', { position: 1 })).rejects.toThrow('position: expected nothing');
-  expect(() => session.send('b', { position: 1 })).toThrow('position: expected nothing');
+  await expect(session.request('a', { position: 1 })).rejects.toThrow(
+    'position: only a session with commits',
+  );
+  expect(() => session.send('b', { position: 1 })).toThrow('position: only a session with commits');
   expect((await session.request('c')).text()).toBe('x:c');
   expect(session.position).toBeUndefined();
   expect(() => session.save()).toThrow(/invalid-argument.*remove 'commits: false'/);

@@ -3,7 +3,12 @@ import type { Association, Message } from '@rserpool/pool-engine';
 import { Inbox } from '@rserpool/runtime';
 import { copyMessageData } from '@rserpool/transport';
 import { textFromBytes } from '@rserpool/wire';
-import { plainObject, rejectUnknownOption, wrongArgument } from '../options/check-options.ts';
+import {
+  plainObject,
+  rejectUnknownOption,
+  misplacedOption,
+  wrongArgument,
+} from '../options/check-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 
 /** A message that was received. Messages keep their boundaries. */
@@ -90,10 +95,9 @@ export function checkSendOptions(options: unknown, known = sendOptionNames): voi
   for (const [name, value] of Object.entries(options as object)) {
     if (value === undefined || known.includes(name)) continue;
     if (name === 'signal')
-      throw wrongArgument(
+      throw misplacedOption(
         name,
-        "nothing, since 'send' cannot be aborted (give the signal to openSession)",
-        value,
+        "'send' cannot be aborted. To abort the whole session, pass the signal to openSession",
       );
     rejectUnknownOption('send', name, known);
   }

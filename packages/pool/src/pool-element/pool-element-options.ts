@@ -14,7 +14,7 @@ import {
   optionSet,
   poolName,
   text,
-  wrongArgument,
+  misplacedOption,
 } from '../options/check-options.ts';
 import type { Checks, OrUndefined } from '../options/check-options.ts';
 import { clientChecks } from '../options/client-options.ts';
@@ -273,23 +273,24 @@ const sessionOptions = [
 /** @throws RSerPoolError invalid-argument unless it is clear who serves users */
 export function checkServing(options: PoolElementOptions): void {
   if (options.resumable === true && options.commits !== true)
-    throw wrongArgument('resumable', "nothing, unless you also set 'commits: true'", options.resumable);
+    throw misplacedOption(
+      'resumable',
+      "only a server with commits can resume sessions. Set 'commits: true', or remove 'resumable'",
+    );
   if (options.service === undefined) {
     callback(options.serve, 'serve');
     return;
   }
   if (options.advertise?.users !== undefined)
-    throw wrongArgument(
+    throw misplacedOption(
       'advertise.users',
-      `nothing, since 'service' sets the address for clients (remove one of the two options)`,
-      options.advertise.users,
+      "the option 'service' already sets the address for clients. Remove one of the two options",
     );
   const useless = sessionOptions.find((name) => options[name] !== undefined);
   if (useless !== undefined)
-    throw wrongArgument(
+    throw misplacedOption(
       useless,
-      `nothing, since 'service' names a server that runs separately (remove one of the two options)`,
-      options[useless],
+      "this option is for sessions, but 'service' names a server that runs separately. Remove one of the two options",
     );
 }
 
@@ -309,15 +310,13 @@ export function checkCommitsAreStated({ serve, commits }: PoolElementOptions): v
 /** @throws RSerPoolError invalid-argument if the options name two policies */
 export function checkPolicyOptions(options: PoolElementOptions): void {
   if (options.policyModule !== undefined && options.policy !== undefined)
-    throw wrongArgument(
+    throw misplacedOption(
       'policy',
-      "nothing, since 'policyModule' is the pool's policy (remove one of the two options)",
-      options.policy,
+      "the option 'policyModule' already sets the pool's policy. Remove one of the two options",
     );
   if (options.policyModule === undefined && options.capacity !== undefined)
-    throw wrongArgument(
+    throw misplacedOption(
       'capacity',
-      "nothing, since only a 'policyModule' reads it (remove it)",
-      options.capacity,
+      "only a 'policyModule' reads this option, and the server has none. Remove 'capacity'",
     );
 }

@@ -9,10 +9,10 @@ import {
   flag,
   integer,
   milliseconds,
+  misplacedOption,
   number,
   optionSet,
   uint32,
-  wrongArgument,
 } from '../options/check-options.ts';
 import type { Checks, OrUndefined } from '../options/check-options.ts';
 import { maxPositionLength } from './session-token.ts';
@@ -106,25 +106,23 @@ export const sessionChecks: Checks<SessionOptions> = {
   signal: abortSignal,
 };
 
-const noTokensText = "nothing, since only a session with commits has tokens (remove 'commits: false')";
+const noTokensText = "only a session with commits has tokens. Remove this option, or remove 'commits: false'";
 
 /** @throws RSerPoolError invalid-argument for options that contradict the session's mode */
 export function checkCommitOptions({ commits, commitTimeoutMs, from, resend, source }: SessionOptions): void {
   if (commits === false) {
-    if (from !== undefined) throw wrongArgument('from', noTokensText, from);
-    if (source !== undefined) throw wrongArgument('source', noTokensText, source);
+    if (from !== undefined) throw misplacedOption('from', noTokensText);
+    if (source !== undefined) throw misplacedOption('source', noTokensText);
     if (commitTimeoutMs === undefined) return;
-    throw wrongArgument(
+    throw misplacedOption(
       'commitTimeoutMs',
-      "nothing, since the session has 'commits: false' (remove one of the two options)",
-      commitTimeoutMs,
+      "this option has no effect with 'commits: false'. Remove one of the two options",
     );
   }
   if (resend === false)
-    throw wrongArgument(
+    throw misplacedOption(
       'resend',
-      "nothing, since a session with commits always resends uncommitted messages (remove 'resend', or set 'commits: false' if the servers have no commits)",
-      resend,
+      "a session with commits always resends its uncommitted messages. If the servers have no commits, add 'commits: false'. Otherwise remove 'resend: false'",
     );
 }
 

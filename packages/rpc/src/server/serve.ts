@@ -13,7 +13,7 @@ import {
   serverLabels,
   userOfEquals,
   withClientEnvironment,
-  wrongArgument,
+  misplacedOption,
 } from '@rserpool/pool/internal';
 import type { Given, LayerReports } from '@rserpool/pool/internal';
 import { AsyncContext } from '@rserpool/runtime';
@@ -165,7 +165,7 @@ function defaultPolicy(
 ): PoolElementOptions['policy'] {
   if (policyModule === undefined) return hasState ? policies.sessions : policies.calls;
   if (load === undefined) return undefined;
-  throw wrongArgument('load', "nothing, since the report() of 'policyModule' replaces it", load);
+  throw misplacedOption('load', "the report() of 'policyModule' replaces this option. Remove one of the two");
 }
 
 function balance(

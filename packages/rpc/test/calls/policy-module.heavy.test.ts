@@ -120,7 +120,7 @@ test('serve with a class reports its sessions, although they share a connection'
 
 test('serve rejects a load that the policy would not get', async () => {
   await expect(servedWithPolicy({ one: () => 1 }, { load: () => 0 })).rejects.toThrow(
-    'load: expected nothing',
+    "load: the report() of 'policyModule' replaces this option",
   );
 });
 
@@ -161,7 +161,7 @@ test.each<[string, object]>([
   ['await it', { policyModule: Promise.resolve(shortestDelay) }],
   ["expected 'type' from 0x80000000", { policyModule: { ...shortestDelay, type: 1 } }],
   ["pass a custom policy as the option 'policyModule'", { policy: shortestDelay, policyModule: undefined }],
-  ['policy: expected nothing', { policy: { name: 'random' } }],
+  ["policy: the option 'policyModule' already sets", { policy: { name: 'random' } }],
   ['capacity: expected a number above 0', { capacity: 0 }],
   ['its first report() has failed: slip', reporting(slip)],
   ['expected a Uint8Array from report(), got number', reporting(() => 1)],

@@ -48,14 +48,14 @@ export function verdictOf(end: LinkEnd, hasAgreed: boolean): StateVerdict {
   return hasAgreed && end !== 'rejected' ? 'accepted' : 'unknown';
 }
 
+const withoutCommitsAdvice =
+  "pass 'commits: false' to openSession. If this client repeats messages itself, also pass 'resend: false'";
+
 /** What keeps a session from making progress, for errors and warnings. */
 export const commitProblems = {
-  notAgreed:
-    "the last server has not agreed to 'commits'; if the pool's servers do not call session.commit, as RSPLIB's and the built-in services, pass 'commits: false' to openSession; otherwise set 'commits: true' in their PoolElement.register; if the pool serves RPC, use 'connect' instead of 'openSession'",
-  helloIgnored:
-    "the last server has not agreed to 'commits', and ignores the question, as RSPLIB's servers do; pass 'commits: false' to openSession. If the pool's servers have 'commits: true', this one was blocked, so try again",
-  noWelcome:
-    "the last server is silent, and has not agreed to 'commits' so far; it may be busy or blocked. If this persists, it may run RSPLIB, which needs 'commits: false' in openSession",
+  notAgreed: `the last server has not agreed to 'commits', which are on by default. If the servers do not call session.commit, as RSPLIB's and the built-in services, ${withoutCommitsAdvice}. If the servers do call session.commit, set 'commits: true' in their PoolElement.register. If they serve RPC, use 'connect' instead of 'openSession'`,
+  helloIgnored: `the last server has not agreed to 'commits', and ignores the question, as RSPLIB's servers do. For those, ${withoutCommitsAdvice}. If the pool's servers have 'commits: true', this one was blocked, so try again`,
+  noWelcome: `the last server is silent, and has not agreed to 'commits' so far. It may be busy or blocked. If this persists, it may run RSPLIB, so ${withoutCommitsAdvice}`,
   slowServer:
     'the last server has accepted the connection, but has not answered so far; it may be busy, blocked or cut off',
   notResumable:
