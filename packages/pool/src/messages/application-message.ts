@@ -97,7 +97,7 @@ export function checkSendOptions(options: unknown, known = sendOptionNames): voi
     if (name === 'signal')
       throw misplacedOption(
         name,
-        "'send' cannot be aborted. To abort the whole session, pass the signal to openSession",
+        "'send' cannot be aborted. To abort the whole session, give the signal to openSession",
       );
     rejectUnknownOption('send', name, known);
   }
