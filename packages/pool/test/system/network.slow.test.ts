@@ -47,8 +47,8 @@ async function dump(at: Machine, registrar = at.address): Promise<Dump> {
   return JSON.parse(stdout) as Dump;
 }
 
-async function elementAddresses(at: Machine): Promise<readonly (readonly string[])[]> {
-  const { pools } = await dump(at);
+async function elementAddresses(at: Machine, registrar?: string): Promise<readonly (readonly string[])[]> {
+  const { pools } = await dump(at, registrar);
   return pools.flatMap(({ elements }) => elements.map(({ userTransport }) => userTransport.addresses));
 }
 
@@ -81,7 +81,10 @@ describe
         await Promise.all(registrars.map((registrar) => registrar.event('ready')));
         for (const machine of [one, two])
           await startElement(machine, '--registrar', two.address, '--listen', 'sctp://0.0.0.0:7000');
-        await vi.waitFor(async () => expect(await elementAddresses(one)).toHaveLength(2), whenever);
+        await vi.waitFor(
+          async () => expect(await elementAddresses(one, `sctp://${one.address}`)).toHaveLength(2),
+          whenever,
+        );
         const pings = await ping(one, '--registrar', one.address, '--count', '60', '--interval', '100ms');
         expect(pings).toMatchObject({ answered: 60, lost: 0, failovers: [] });
         expect(registrars.map(({ stderr }) => stderr).join('\n')).not.toMatch(/"reason":"(lost|aborted)"/);
