@@ -2,6 +2,7 @@ import type { Host } from '@rserpool/pool-engine';
 import type { StepOptions } from 'rserpool/rpc';
 import { sleep } from './async-clock.ts';
 import type { Books, Job } from './books.ts';
+import { privateText } from './mistakes.ts';
 import { codeOf } from './program.ts';
 
 /** Longer than the default timeout of the world's clients. */
@@ -74,7 +75,7 @@ export class DrawnOptions {
       const value = await action();
       if (!books.isDisturbed) return value;
       if (timeoutMs !== undefined && books.draw.chance(0.02)) await new Promise(() => books.count('hangs'));
-      if (retries > 0 && books.draw.chance(0.15)) throw new Error('the answer was lost');
+      if (retries > 0 && books.draw.chance(0.15)) throw new Error(`${privateText}: the answer was lost`);
       return value;
     } catch (thrown) {
       const atMs = books.world.clock.nowMs;

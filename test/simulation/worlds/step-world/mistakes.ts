@@ -1,11 +1,15 @@
 // What handlers get wrong now and then. Their servers must reject it, and record none of it.
+import { asDiagnosis } from '@rserpool/rpc-engine';
 import type { Books, Job } from './books.ts';
 import { CallError } from './library.ts';
 import type { Call } from './library.ts';
 import { codeOf, handlerFault } from './program.ts';
 
-/** Begins the message of an exception that must leave its call unfinished. */
+/** Begins the message of an exception that must leave its call unfinished. The caller checks that, so it is thrown as a diagnosis. */
 export const keepsKeys = 'keeps its keys';
+
+/** Begins the message of an exception that no caller may read. */
+export const privateText = 'private';
 
 /** No plain data, although JSON could express it. */
 class Amount {
@@ -84,7 +88,7 @@ export class Mistakes {
     this.#books.count('late exceptions');
     this.#job.hasKeptKeys = true;
     throw this.#books.draw.oneOf<Error>(
-      new SyntaxError(`${keepsKeys}: unexpected end of JSON input`),
+      asDiagnosis(new SyntaxError(`${keepsKeys}: unexpected end of JSON input`)),
       new CallError(keepsKeys, 'its data cannot be sent', { data: new Amount(0) }),
     );
   }
@@ -93,7 +97,7 @@ export class Mistakes {
   labelled(thrown: unknown): unknown {
     if (!(thrown instanceof Error) || thrown.message !== handlerFault) return thrown;
     this.#job.hasKeptKeys = true;
-    return new Error(`${keepsKeys}: ${handlerFault}`);
+    return asDiagnosis(new Error(`${keepsKeys}: ${handlerFault}`));
   }
 
   async #nest(call: Call, outer: string): Promise<void> {

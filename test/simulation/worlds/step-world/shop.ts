@@ -1,4 +1,5 @@
 // The handlers that the servers of a world have.
+import { asDiagnosis } from '@rserpool/rpc-engine';
 import type { Host } from '@rserpool/pool-engine';
 import type { Step } from 'rserpool/rpc';
 import { sleep } from './async-clock.ts';
@@ -6,7 +7,7 @@ import type { Books, Job } from './books.ts';
 import { DrawnOptions } from './drawn-options.ts';
 import { CallError, callByName } from './library.ts';
 import type { Call, CallOptions, RemoteParts } from './library.ts';
-import { Mistakes } from './mistakes.ts';
+import { Mistakes, privateText } from './mistakes.ts';
 import { Interpreter, isAbort } from './program.ts';
 import type { Account, Effects, Program } from './program.ts';
 
@@ -128,7 +129,7 @@ class StepsOfRun implements Effects {
     try {
       const result = await new Interpreter(this, account).result(program);
       if (usesOptions && books.isDisturbed && books.draw.chance(0.1))
-        throw new TypeError(`bug ${books.count('bugs')}`);
+        throw asDiagnosis(new TypeError(`bug ${books.count('bugs')}`));
       this.#mistakes.afterSteps();
       return result;
     } catch (thrown) {
@@ -285,6 +286,6 @@ class StepsOfRun implements Effects {
     const { draw } = books;
     if (draw.chance(0.6)) await sleep(host, draw.between(0, draw.chance(0.02) ? 1_000 : 60));
     if (draw.chance(0.2)) step.signal.throwIfAborted();
-    if (books.isDisturbed && draw.chance(0.01)) throw new Error('connection reset');
+    if (books.isDisturbed && draw.chance(0.01)) throw new Error(`${privateText}: connection reset`);
   }
 }

@@ -3,7 +3,7 @@ import { passingCodes } from './customer.ts';
 import type { Customer } from './customer.ts';
 import { listed, runLocally } from './local-run.ts';
 import type { Ending, Leaving } from './local-run.ts';
-import { keepsKeys } from './mistakes.ts';
+import { keepsKeys, privateText } from './mistakes.ts';
 import { codeOf } from './program.ts';
 import type { Program } from './program.ts';
 
@@ -88,6 +88,7 @@ export class StepJob {
   /** Compares an error with what the handler has done wrong. */
   #checkRules({ message, unfinished }: CallError): void {
     const { books, job } = this.#customer;
+    if (message.includes(`${privateText}: `)) books.violation('exceptions-stay-at-the-server', job, message);
     if (message.includes(keepsKeys) && unfinished !== true)
       books.violation('exceptions-keep-the-keys', job, message);
     const step = stepRejection.exec(message)?.[1];
