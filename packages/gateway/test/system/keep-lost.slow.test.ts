@@ -20,10 +20,10 @@ udp.bind(8081, '127.0.0.1', () => console.log('ready'));
 `;
 
 /** Its ports 8003 and 8004 forward each request through one of the agents. */
-const agents = (credential: string | undefined): string => `
+const agents = (connection: object): string => `
 import { createServer, get } from 'node:http';
 import { PoolAgent, poolConnector } from '${new URL('../../dist/agent.js', import.meta.url).href}';
-const options = { pools: { 'web.pool': 'Web' }, keepLostMs: 600_000, ...${JSON.stringify({ credential })} };
+const options = { pools: { 'web.pool': 'Web' }, keepLostMs: 600_000, ...${JSON.stringify(connection)} };
 const connect = poolConnector(options);
 const createConnection = (_, done) => connect({ hostname: 'web.pool', protocol: 'http:' }, done);
 for (const [port, how] of [[8003, { agent: new PoolAgent(options) }], [8004, { createConnection }]]) {
@@ -77,7 +77,7 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('curl'))).each(['SCTP', 'T
       await shell.start(`rserpool proxy Udp --listen 8002 --mode udp --keep-lost 10m${as('client')}`);
       const brief = await shell.start(`rserpool proxy Web --listen 8005 --keep-lost 3s${as('client')}`);
       const plain = await shell.start(`rserpool proxy Web --listen 8006${as('client')}`);
-      shell.write('agents.mjs', agents(isTls ? 'keys/client' : undefined));
+      shell.write('agents.mjs', agents(isTls ? { credential: 'keys/client' } : { transport: 'sctp-udp' }));
       await shell.start('node agents.mjs');
       await allAnswer('8081', '8082', '8083', '8084');
 
