@@ -65,7 +65,7 @@ test('both sides advise connect to a message client at an RPC pool', async () =>
   const [server, client] = [warningLog(), warningLog()];
   const { registrars } = await servedPool(Counter, { log: server.log });
   await using user = new PoolUser({ registrars, log: client.log });
-  await expect(user.openSession('Pool')).rejects.toThrow("if the pool serves RPC, use 'connect'");
+  await expect(user.openSession('Pool')).rejects.toThrow("If they serve RPC, use 'connect'");
   const session = await user.openSession('Pool', { commits: false });
   session.request('hello').catch(() => undefined);
   await until(() => client.warnings.some((text) => text.includes('rejected')));
