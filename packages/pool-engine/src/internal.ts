@@ -34,3 +34,6 @@ export type { CommitSessionOptions, SavedSession } from './session/commits/commi
 export { ServedCommitSession } from './session/commits/served-commit-session.ts';
 export type { CommitParts, ServedCommitHandler } from './session/commits/served-commit-session.ts';
 export type { LossCause } from './session/plain/lost-messages.ts';
+export { ConcurrencyLimit } from './admission/concurrency-limit.ts';
+export { movingAverage } from './admission/overload-signs.ts';
+export type { HandlerSample } from './admission/overload-signs.ts';

@@ -103,14 +103,16 @@ export const choiceMutations: readonly Mutation[] = [
   {
     name: 'handlers-without-limit',
     broken: 'a server takes calls although its handlers outlive their callers',
-    file: 'server/concurrency-limit.ts',
+    package: 'pool-engine',
+    file: 'admission/concurrency-limit.ts',
     from: 'limit === undefined ||',
     to: 'true ||',
   },
   {
     name: 'slow-counts-as-queued',
     broken: 'a server limits handlers that are only slow',
-    file: 'server/overload-signs.ts',
+    package: 'pool-engine',
+    file: 'admission/overload-signs.ts',
     from: 'isQueue && ',
     to: '',
   },

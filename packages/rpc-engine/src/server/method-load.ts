@@ -1,6 +1,5 @@
-import { ConcurrencyLimit } from './concurrency-limit.ts';
-import { movingAverage } from './overload-signs.ts';
-import type { HandlerSample } from './overload-signs.ts';
+import { ConcurrencyLimit, movingAverage } from '@rserpool/pool-engine/internal';
+import type { HandlerSample } from '@rserpool/pool-engine/internal';
 
 /** How many handlers of one method run, and how long they take. */
 export class MethodLoad {
