@@ -37,3 +37,12 @@ export type { LossCause } from './session/plain/lost-messages.ts';
 export { ConcurrencyLimit } from './admission/concurrency-limit.ts';
 export { movingAverage } from './admission/overload-signs.ts';
 export type { HandlerSample } from './admission/overload-signs.ts';
+export { Quarantine, otherServerTimeoutMs } from './session/losses/quarantine.ts';
+export type { QuarantineOptions, QuarantineOwner } from './session/losses/quarantine.ts';
+export {
+  ServerLosses,
+  defaultMaxDeliveryAttempts,
+  lossesText,
+  pauseAfterLossMs,
+} from './session/losses/server-losses.ts';
+export type { LossCounts } from './session/losses/server-losses.ts';

@@ -91,6 +91,8 @@ export class Picker<Key, C extends Candidate<Key>> {
   #nextRankingMs = Infinity;
   #suspects: ReadonlySet<IpAddress> = new Set();
   #avoidedKeys: ReadonlySet<Key> = new Set();
+  /** Made when somebody asks, and dropped at the next update. */
+  #knownKeys: ReadonlySet<Key> | undefined;
 
   /** @param maxAvoided for one more avoided server, the oldest is forgotten */
   constructor(host: Host, policies: PolicyRegistry, maxAvoided = Infinity) {
@@ -110,6 +112,7 @@ export class Picker<Key, C extends Candidate<Key>> {
     const nowMs = this.#host.nowMs();
     const before = this.#members;
     this.#members = new Map();
+    this.#knownKeys = undefined;
     for (const candidate of candidates) {
       const policy = isSamePolicy(candidate.policy, overall) ? candidate.policy : overall;
       if (this.#definition?.accepts(policy) !== true || this.#members.has(candidate.key)) continue;
@@ -174,6 +177,10 @@ export class Picker<Key, C extends Candidate<Key>> {
 
   get(key: Key): C | undefined {
     return this.#members.get(key)?.candidate;
+  }
+
+  get known(): ReadonlySet<Key> {
+    return (this.#knownKeys ??= new Set(this.#members.keys()));
   }
 
   get avoided(): ReadonlySet<Key> {

@@ -1,10 +1,9 @@
 // What an application and the client's engine tell each other of a call.
 import type { FailoverReason, SessionElement } from '@rserpool/pool-engine';
-import type { ExecutionContext } from '@rserpool/pool-engine/internal';
+import type { ExecutionContext, LossCounts } from '@rserpool/pool-engine/internal';
 import type { CallFailure } from '../call-failures.ts';
 import type { CallMeta, PageRouting } from '../call-messages.ts';
 import type { EncodedValue } from '../values.ts';
-import type { LossCounts } from './server-losses.ts';
 
 /** What is to be called. */
 export interface CallOrder {

@@ -1,8 +1,8 @@
+import { lossesText } from '@rserpool/pool-engine/internal';
+import type { ServerLosses } from '@rserpool/pool-engine/internal';
 import { poolHandleText } from '@rserpool/wire';
 import type { CallClientOptions } from './client-options.ts';
 import type { ServerLink } from './server-link.ts';
-import { lossesText } from './server-losses.ts';
-import type { ServerLosses } from './server-losses.ts';
 
 /** A gateway's callers choose the name. */
 const maxMethodLength = 200;

@@ -1,4 +1,6 @@
 import type { FailoverReason } from '@rserpool/pool-engine';
+import { ServerLosses } from '@rserpool/pool-engine/internal';
+import type { LossCounts } from '@rserpool/pool-engine/internal';
 import { serverName } from '@rserpool/wire';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
@@ -13,8 +15,6 @@ import type { ClientFailureCode } from './client-failures.ts';
 import type { ClientParts } from './client-parts.ts';
 import { HeldJournal } from './held-journal.ts';
 import type { Dispatch, LinkedSession, ServerLink } from './server-link.ts';
-import { ServerLosses } from './server-losses.ts';
-import type { LossCounts } from './server-losses.ts';
 import type { KeyOrder } from './token-keys.ts';
 import { UploadSender } from './upload-sender.ts';
 
@@ -385,7 +385,6 @@ export class PendingCall {
     if (encoded !== undefined) {
       if (!journal.add(encoded)) this.#link?.abort('misbehaved');
       else if (++this.#recordsHere > 1) this.#suspectedLosses = 0;
-      this.#serverLosses?.onJournalEntry();
     }
     if ((encoded ?? opens) !== undefined) this.observer.onJournal?.(opens);
     this.#sendSegments();
@@ -429,7 +428,7 @@ export class PendingCall {
     this.#carriedUntilMs = link.heardAtMs;
     if (isSuspect) this.#suspectedLosses++;
     losses.onLoss(serverName(link.element.elementId, link.welcome?.hostName));
-    if (losses.deservesWarning(this.#maxDeliveryAttempts))
+    if (losses.deservesWarning(this.#maxDeliveryAttempts ?? Infinity))
       this.session.client.lossWarnings.warn(link, this.method || 'save', losses);
   }
 

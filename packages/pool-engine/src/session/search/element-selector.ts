@@ -23,6 +23,8 @@ export type SelectionFailure =
 
 /** How a pool user ranks the elements of one pool, before the policy selects among the best. */
 export interface Ranking {
+  /** Identifiers of all elements in the cache. The set never changes; a new list brings a new one. */
+  readonly known: ReadonlySet<number>;
   /** Identifiers of the elements that are the last choice. */
   readonly avoided: ReadonlySet<number>;
   avoid(elementId: number, forMs: number): void;

@@ -1,0 +1,137 @@
+import type { PoolHandle } from '@rserpool/wire';
+import type { Host, Timer } from '../../port/host.ts';
+import type { ElementSelector } from '../search/element-selector.ts';
+import { firstSuspectLoss, pauseAfterLossMs } from './server-losses.ts';
+import type { LossCounts } from './server-losses.ts';
+import { Survivors } from './survivors.ts';
+
+/** While a server is spared, another one has this long to take the work. Supervisors need less for a restart. */
+export const otherServerTimeoutMs = 15_000;
+/** A list that comes later after a loss may name the replacement of the lost server, which has not outlived that loss. */
+const witnessTimeoutMs = 250;
+
+const nobody: ReadonlySet<number> = new Set();
+
+export interface QuarantineOptions {
+  readonly host: Host;
+  readonly selector: Pick<ElementSelector, 'listAll' | 'rankingOf'>;
+  readonly poolHandle: PoolHandle;
+}
+
+/** Neither callback is called inside {@link Quarantine.hold}. */
+export interface QuarantineOwner {
+  /** The pause is over. The work may go to any server but {@link Quarantine.spared}. */
+  onPauseEnded(): void;
+  /** No server other than the spared one has taken the work in time, so it fails with `gave-up`. */
+  onNoOtherServer(): void;
+}
+
+/**
+ * Keeps work that may kill its servers from emptying the pool. From its second loss in a row, the work pauses for a random time, and stays
+ * off one server that has outlived those losses.
+ *
+ * Its owner reports every loss with {@link onLoss}. While the work is a suspect, the owner calls {@link hold} whenever it needs another
+ * server, also after a drain, and never sends the work to {@link spared}. Lost servers are not excluded, since only the connection to them
+ * may have broken.
+ */
+export class Quarantine {
+  readonly #options: QuarantineOptions;
+  readonly #losses: Pick<LossCounts, 'recent'>;
+  #survivors = new Survivors();
+  #pauseEndsAtMs = -Infinity;
+  #spared: number | undefined;
+  /** The lookup for the servers that were running at the last loss. */
+  #witnessLookup: Timer | undefined;
+
+  /** @param losses the work's count, which the owner keeps up to date */
+  constructor(options: QuarantineOptions, losses: Pick<LossCounts, 'recent'>) {
+    this.#options = options;
+    this.#losses = losses;
+  }
+
+  /** The server that must not get the work. It is chosen when a pause ends, and is undefined once the count has started again. */
+  get spared(): number | undefined {
+    return this.#losses.recent >= firstSuspectLoss ? this.#spared : undefined;
+  }
+
+  /**
+   * Call it after the loss has been counted. A first loss can hit thousands of calls, so it costs no lookup and no timer.
+   * @param lostId undefined if the server has only thrown, so that no server is in danger
+   */
+  onLoss(lostId: number | undefined): void {
+    const { host, selector, poolHandle } = this.#options;
+    const { recent } = this.#losses;
+    const isSuspect = recent >= firstSuspectLoss;
+    this.#witnessLookup?.cancel();
+    if (isSuspect)
+      this.#pauseEndsAtMs = host.nowMs() + pauseAfterLossMs(recent, host.randomUint32() / 2 ** 32);
+    else this.#startAgain();
+    if (lostId === undefined || recent === 0) return;
+    if (lostId === this.#spared) this.#spared = undefined;
+    this.#survivors.addLoss(lostId, selector.rankingOf?.(poolHandle)?.known ?? nobody);
+    if (isSuspect) this.#lookUpWitnesses();
+  }
+
+  /**
+   * Waits for what is left of the pause, chooses the spared server from a fresh list, and then limits the wait for another server.
+   * @returns to be cancelled when a server has taken the work, when the work has ended, and before the next hold
+   */
+  hold(owner: QuarantineOwner): Timer {
+    const { host } = this.#options;
+    const steps: Timer[] = [];
+    let isCancelled = false;
+    const chooseAfter = (delayMs: number, onChosen: () => void): void => {
+      const choose = (): void => void steps.push(this.#chooseSpared(() => isCancelled || onChosen()));
+      steps.push(host.setTimer(delayMs, choose));
+    };
+    // If all survivors have gone meanwhile, the pool is simply down, and the usual waiting applies.
+    const onTimeout = (): void => {
+      if (this.spared !== undefined) owner.onNoOtherServer();
+    };
+    chooseAfter(Math.max(0, this.#pauseEndsAtMs - host.nowMs()), () => {
+      if (this.spared !== undefined) chooseAfter(otherServerTimeoutMs, onTimeout);
+      owner.onPauseEnded();
+    });
+    return {
+      cancel: () => {
+        isCancelled = true;
+        for (const step of steps) step.cancel();
+      },
+    };
+  }
+
+  #startAgain(): void {
+    this.#survivors = new Survivors();
+    this.#pauseEndsAtMs = -Infinity;
+    this.#spared = undefined;
+  }
+
+  /** The cache may be old, or have only a part of the pool. */
+  #lookUpWitnesses(): void {
+    const { host } = this.#options;
+    const untilMs = host.nowMs() + witnessTimeoutMs;
+    this.#witnessLookup = this.#list((listed) => {
+      if (host.nowMs() <= untilMs) this.#survivors.addWitnesses(new Set(listed));
+    });
+  }
+
+  /** A server that has failed for this client is spared only if no other survivor is listed: it may be alive, and the last one. */
+  #chooseSpared(onChosen: () => void): Timer {
+    const { selector, poolHandle } = this.#options;
+    const chooseAmong = (elementIds: readonly number[]): number | undefined =>
+      elementIds.find((elementId) => elementId === this.#spared) ?? this.#survivors.oldestOf(elementIds);
+    return this.#list((listed) => {
+      const failed = selector.rankingOf?.(poolHandle)?.avoided ?? nobody;
+      this.#spared = chooseAmong(listed.filter((elementId) => !failed.has(elementId))) ?? chooseAmong(listed);
+      onChosen();
+    });
+  }
+
+  #list(onListed: (elementIds: readonly number[]) => void): Timer {
+    const { selector, poolHandle } = this.#options;
+    if (selector.listAll !== undefined && this.#survivors.hasLosses)
+      return selector.listAll(poolHandle, (elements) => onListed(elements.map(({ elementId }) => elementId)));
+    onListed([]);
+    return { cancel: () => undefined };
+  }
+}

@@ -1,0 +1,46 @@
+/** One loss, with the servers that are known to have been running at that time. */
+interface Loss {
+  readonly lostId: number;
+  /** Lists can be partial or old. A server that one of them names, and that is listed now, was running at the loss. */
+  readonly witnesses: ReadonlySet<number>[];
+}
+
+/**
+ * Knows which servers have outlived the losses of one piece of work. A restarted server has a new identifier, or else that of a lost one,
+ * so it has outlived only the later losses.
+ */
+export class Survivors {
+  readonly #losses: Loss[] = [];
+
+  get hasLosses(): boolean {
+    return this.#losses.length > 0;
+  }
+
+  /** @param known the servers that the client knew at the loss */
+  addLoss(lostId: number, known: ReadonlySet<number>): void {
+    this.#losses.push({ lostId, witnesses: [known] });
+  }
+
+  /** Adds servers that were running at the last loss. */
+  addWitnesses(listed: ReadonlySet<number>): void {
+    this.#losses.at(-1)?.witnesses.push(listed);
+  }
+
+  /** Of those that have outlived the most losses, the one with the lowest identifier, so that all clients choose the same. */
+  oldestOf(elementIds: readonly number[]): number | undefined {
+    const ranked = elementIds
+      .map((elementId) => ({ elementId, outlived: this.#lossesOutlivedBy(elementId) }))
+      .filter(({ outlived }) => outlived > 0)
+      .sort((one, other) => other.outlived - one.outlived || one.elementId - other.elementId);
+    return ranked[0]?.elementId;
+  }
+
+  #lossesOutlivedBy(elementId: number): number {
+    let outlived = 0;
+    for (const { lostId, witnesses } of this.#losses) {
+      if (lostId === elementId) outlived = 0;
+      else if (outlived > 0 || witnesses.some((list) => list.has(elementId))) outlived++;
+    }
+    return outlived;
+  }
+}

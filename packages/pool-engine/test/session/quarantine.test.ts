@@ -1,0 +1,151 @@
+import { expect, test } from 'vitest';
+import { VirtualClock, VirtualHost } from '@rserpool/virtual-network';
+import { poolHandle } from '@rserpool/wire';
+import type { Ranking, SelectedElement } from '../../src/index.ts';
+import { Quarantine, ServerLosses } from '../../src/internal.ts';
+
+/** Work in a pool whose registrar lists these servers, and whose client has them in its cache. */
+function workIn(servers: number[]) {
+  const clock = new VirtualClock(1);
+  const host = new VirtualHost(clock, 'client');
+  const pool = { listed: servers, cached: servers, failed: new Set<number>(), lookups: 0, answerMs: 1 };
+  const selector = {
+    rankingOf: () => ({ known: new Set(pool.cached), avoided: pool.failed }) as unknown as Ranking,
+    listAll(_: unknown, onResult: (elements: SelectedElement[]) => void) {
+      pool.lookups++;
+      return host.setTimer(pool.answerMs, () => {
+        pool.cached = pool.listed;
+        onResult(pool.listed.map((elementId) => ({ elementId }) as SelectedElement));
+      });
+    },
+  };
+  const losses = new ServerLosses();
+  const quarantine = new Quarantine({ host, selector, poolHandle: poolHandle('Pool') }, losses);
+  const events: string[] = [];
+  const lose = (lostId: number | undefined, listed: number[]): void => {
+    pool.listed = listed;
+    losses.onLoss();
+    quarantine.onLoss(lostId);
+    clock.runFor(2);
+  };
+  const hold = () =>
+    quarantine.hold({
+      onPauseEnded: () => events.push(`spares ${quarantine.spared}`),
+      onNoOtherServer: () => events.push('gives up'),
+    });
+  const eventsAfter = (durationMs: number): string[] => {
+    clock.runFor(durationMs);
+    return events.splice(0);
+  };
+  return { pool, losses, quarantine, lose, hold, eventsAfter };
+}
+
+test('a first loss costs no lookup', () => {
+  const { pool, lose } = workIn([5, 6, 7]);
+  lose(5, [6, 7]);
+  expect(pool.lookups).toBe(0);
+});
+
+test('after a pause, the survivor with the lowest identifier is spared, until the work gives up', () => {
+  const { quarantine, lose, hold, eventsAfter } = workIn([8, 5, 6, 7]);
+  lose(5, [8, 6, 7]);
+  lose(6, [8, 7]);
+  hold();
+  expect(eventsAfter(490)).toEqual([]);
+  expect(eventsAfter(14_900)).toEqual(['spares 7']);
+  expect(eventsAfter(2_000)).toEqual(['gives up']);
+  expect(quarantine.spared).toBe(7);
+});
+
+test.each([
+  ['a new identifier', 1],
+  ['its old identifier', 5],
+])('a server that has restarted with %s has outlived fewer losses', (_, restarted) => {
+  const { lose, hold, eventsAfter } = workIn([5, 6, 7]);
+  lose(5, [6, 7]);
+  lose(6, [restarted, 7]);
+  hold();
+  expect(eventsAfter(2_100)).toEqual(['spares 7']);
+});
+
+test('a server that has restarted between the losses is spared if no older one is left', () => {
+  const { lose, hold, eventsAfter } = workIn([5, 6]);
+  lose(5, [6]);
+  lose(6, [9]);
+  hold();
+  expect(eventsAfter(2_100)).toEqual(['spares 9']);
+});
+
+test('a survivor that has left during the pause, or has failed for this client, is passed over', () => {
+  const { pool, lose, hold, eventsAfter } = workIn([1, 2, 3, 4, 5]);
+  lose(1, [2, 3, 4, 5]);
+  lose(2, [3, 4, 5]);
+  hold();
+  pool.listed = [4, 5];
+  pool.failed.add(4);
+  expect(eventsAfter(2_100)).toEqual(['spares 5']);
+});
+
+test('the last survivor is spared although it has failed for this client', () => {
+  const { pool, lose, hold, eventsAfter } = workIn([1, 2, 3]);
+  lose(1, [2, 3]);
+  lose(2, [3]);
+  pool.failed.add(3);
+  hold();
+  expect(eventsAfter(2_100)).toEqual(['spares 3']);
+});
+
+test.each([1, 400])('a pool of one spares nothing, when lookups take %i ms', (answerMs) => {
+  const { pool, lose, hold, eventsAfter } = workIn([1]);
+  pool.answerMs = answerMs;
+  lose(1, []);
+  lose(2, []);
+  pool.listed = [3];
+  hold();
+  expect(eventsAfter(60_000)).toEqual(['spares undefined']);
+});
+
+test('work does not give up if the spared server has gone too', () => {
+  const { pool, quarantine, lose, hold, eventsAfter } = workIn([1, 2, 3]);
+  lose(1, [2, 3]);
+  lose(2, [3]);
+  hold();
+  expect(eventsAfter(2_100)).toEqual(['spares 3']);
+  pool.listed = [];
+  expect([eventsAfter(60_000), quarantine.spared]).toEqual([[], undefined]);
+});
+
+test('servers that only throw cause a pause, but no lookup and no spared server', () => {
+  const { pool, lose, hold, eventsAfter } = workIn([1, 2, 3]);
+  lose(undefined, [1, 2, 3]);
+  lose(undefined, [1, 2, 3]);
+  hold();
+  expect([eventsAfter(490), eventsAfter(60_000), pool.lookups]).toEqual([[], ['spares undefined'], 0]);
+});
+
+test('a further hold waits only for the rest of the pause, and a cancelled one is silent', () => {
+  const { lose, hold, eventsAfter } = workIn([1, 2, 3]);
+  lose(1, [2, 3]);
+  lose(2, [3]);
+  hold().cancel();
+  expect(eventsAfter(2_000)).toEqual([]);
+  const second = hold();
+  expect(eventsAfter(2)).toEqual(['spares 3']);
+  second.cancel();
+  expect(eventsAfter(60_000)).toEqual([]);
+});
+
+test('a minute of service ends the quarantine, and earlier losses no longer rank the servers', () => {
+  const { pool, losses, quarantine, lose, hold, eventsAfter } = workIn([1, 2, 9]);
+  lose(1, [2, 9]);
+  lose(2, [9]);
+  const first = hold();
+  expect(eventsAfter(2_100)).toEqual(['spares 9']);
+  first.cancel();
+  losses.onCarried(60_000);
+  expect(quarantine.spared).toBeUndefined();
+  pool.cached = [3, 4, 5, 6, 9];
+  for (const lostId of [3, 4, 5]) lose(lostId, [6, 9]);
+  hold();
+  expect(eventsAfter(2_100)).toEqual(['spares 6']);
+});
