@@ -2,21 +2,11 @@
 import { Server, ServerCredentials, credentials, makeGenericClientConstructor } from '@grpc/grpc-js';
 import type { ServiceDefinition, UntypedHandleCall } from '@grpc/grpc-js';
 import { freePorts } from '@rserpool/testkit';
-import { ServiceBroker } from 'moleculer';
 import type { Context } from 'moleculer';
 import { JSONCodec, connect as connectToNats } from 'nats';
+import { brokerOf } from '../moleculer-broker.ts';
 import { answer, withStateAlong } from './shapes.ts';
 import type { Request, System } from './shapes.ts';
-
-function brokerOf(nodeID: string, urls: readonly string[]): ServiceBroker {
-  const options = { udpDiscovery: false, useHostname: false, gossipPeriod: 1, urls };
-  return new ServiceBroker({
-    nodeID,
-    logLevel: 'error',
-    requestTimeout: 10_000,
-    transporter: { type: 'TCP', options },
-  });
-}
 
 /** Over its own TCP transporter, without a broker in between. */
 const moleculer: System = {

@@ -1,5 +1,4 @@
-// A server for the measurements of many sessions and of overload. Arguments: its pool, and the registrar.
-import { setTimeout as sleep } from 'node:timers/promises';
+// A server for the measurement of many sessions. Arguments: its pool, and the registrar.
 import { serve } from 'rserpool/rpc';
 import { key } from './shapes.ts';
 
@@ -11,21 +10,12 @@ export class Counter {
   }
 }
 
-/** Both take as long on a busy machine as on an idle one. */
-export const workers = {
-  blocks: (ms: number): void => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms),
-  waits: (ms: number): Promise<void> => sleep(ms),
-};
-
 const [pool = '', registrar = ''] = process.argv.slice(2);
-const options = { registrars: [registrar], key };
-if (pool === 'counters')
-  await serve(pool, Counter, { ...options, methods: ['add'], policy: { name: 'round-robin' } });
-else
-  await serve(pool, workers, {
-    ...options,
-    methods: ['blocks', 'waits'],
-    maxConcurrentCalls: pool === 'waits' ? 1 : undefined,
-  });
+await serve(pool, Counter, {
+  registrars: [registrar],
+  key,
+  methods: ['add'],
+  policy: { name: 'round-robin' },
+});
 process.on('disconnect', () => process.exit());
 process.send?.('ready');

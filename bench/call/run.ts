@@ -1,6 +1,6 @@
-// Calls: their CPU time beside other systems, many sessions, and overload.
+// Calls: their CPU time beside other systems, and many sessions.
 //   npm run build && npx tsx bench/call/run.ts [PART...] [--short] [--sessions 1000000]
-// The parts are the comparisons below, and `download`, `upload`, `sessions` and `overload`.
+// The parts are the comparisons below, and `download`, `upload` and `sessions`.
 // `results` and `cart` show our three transports beside Moleculer and beside themselves in the last release, as `ratioToRelease`.
 // `--only REGEXP` chooses the systems of the comparisons, and `--loads REGEXP` their lines, such as 'tiny, 20'.
 // `--starts N` repeats the rounds of a comparison with new processes, and reports the medians of all of them.
@@ -12,7 +12,6 @@ import { Registrar } from 'rserpool';
 import { compareCosts } from './costs.ts';
 import type { Comparison, Contender } from './costs.ts';
 import { manySessions } from './many-sessions.ts';
-import { overload } from './overload.ts';
 import type { Shape } from './shapes.ts';
 import type { SystemName } from './systems.ts';
 import { compareTransfers, pairsOfProcesses } from './transfers.ts';
@@ -131,11 +130,6 @@ const comparisons: Record<string, Part> = {
 
 const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', transport: 'sctp-udp' });
 if (wants('sessions')) print(await manySessions(registrar.asapAddress, Number(sessions)));
-if (wants('overload')) {
-  const handlers = ['blocks', 'waits'] as const;
-  const results = handlers.map((handler) => overload(registrar.asapAddress, handler, isShort ? 500 : 15_000));
-  for (const result of await Promise.all(results)) print(result);
-}
 await registrar.stop();
 
 const timing = isShort
