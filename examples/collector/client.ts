@@ -60,7 +60,7 @@ while (totals === undefined) {
       await session.send(JSON.stringify(next), { position: next.line });
     totals = (await session.request('totals', { timeoutMs })).text();
   } catch (error) {
-    const hasGivenUp = error instanceof RSerPoolError && error.code === 'no-element';
+    const hasGivenUp = error instanceof RSerPoolError && error.code === 'gave-up';
     if (!hasGivenUp || pending.length === 0) throw error;
     session.abort(); // the next session sends what this one has not delivered
     suspectCount = suspect ? 0 : batchSize;

@@ -33,6 +33,7 @@ export { resealedCookie } from './session/cookies/resealed-cookie.ts';
 export type { CommitSessionOptions, SavedSession } from './session/commits/commit-session-engine.ts';
 export { ServedCommitSession } from './session/commits/served-commit-session.ts';
 export type { CommitParts, ServedCommitHandler } from './session/commits/served-commit-session.ts';
+export type { Withdraw } from './session/plain/request-queue.ts';
 export type { LossCause } from './session/plain/lost-messages.ts';
 export { ConcurrencyLimit } from './admission/concurrency-limit.ts';
 export { movingAverage } from './admission/overload-signs.ts';

@@ -28,6 +28,8 @@ export const ErrorCode = {
   undelivered: 'undelivered',
   /** The server has ended the session for good, with `fail`. The error's `failure` has the server's code and message. */
   sessionFailed: 'session-failed',
+  /** A session's message, request or job has failed at too many servers in a row, and may be what crashes them. */
+  gaveUp: 'gave-up',
   /** There was no reply within `timeoutMs`. */
   timeout: 'timeout',
   /** The caller's AbortSignal fired (its reason is the `cause`), or the session was aborted. */

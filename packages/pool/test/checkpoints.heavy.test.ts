@@ -120,7 +120,7 @@ describe('a checkpoint', () => {
     const closed = once(session, 'close');
     await Promise.allSettled([session.close()]);
     clearInterval(saving);
-    expect(await closed).toMatchObject([{ code: 'no-element', undelivered: [{}] }]);
+    expect(await closed).toMatchObject([{ code: 'gave-up', undelivered: [{}] }]);
     expect(warnings.get('no commit')).toMatch('during a job with checkpoints');
   });
 

@@ -234,13 +234,13 @@ test('a poison message ends the session, even if serve closes it in finally', as
   const { open, warnings } = await startPool({
     serve: (served) => join(served, poison).finally(() => served.close()),
   });
-  const session = await open();
+  const session = await open({ maxDeliveryAttempts: 2 });
   session.on('close', () => undefined);
   for (const text of 'abcd') await session.send(text);
-  await expect(session.request('e')).rejects.toThrow(/5 attempts.*To skip a bad message/);
-  await expect(session.send('f')).rejects.toMatchObject({ code: 'no-element' });
+  await expect(session.request('e')).rejects.toThrow(/message 3 .*2 servers in a row.*To skip a bad message/);
+  await expect(session.send('f')).rejects.toMatchObject({ code: 'gave-up' });
   const { texts } = await undeliveredBy(session.close());
-  expect([texts, failureCount]).toEqual([['c', 'd'], 5]);
+  expect([texts, failureCount]).toEqual([['c', 'd'], 2]);
   expect(warnings.get('messages not delivered')).toMatch(/maxDeliveryAttempts/);
 });
 

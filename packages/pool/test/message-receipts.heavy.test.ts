@@ -16,7 +16,7 @@ async function startPool(options: ElementOptions, next: ElementOptions = options
   const first = await startElement([registrar], { ...common(2), ...options });
   await startElement([registrar], { ...common(1), ...next });
   const user = newUser([registrar], { log: silent });
-  const sessionOptions = { resend: true, maxDeliveryAttempts: 3, retryDelayMs: { min: 1, max: 5 } };
+  const sessionOptions = { resend: true, maxDeliveryAttempts: 2, retryDelayMs: { min: 1, max: 5 } };
   return { first, user, session: await user.openSession('TestPool', { commits: false, ...sessionOptions }) };
 }
 
@@ -105,8 +105,8 @@ test.each<[string, (served: ServedSession) => Promise<unknown>]>([
       },
     });
     await session.request('1');
-    await expect(session.request('{')).rejects.toMatchObject({ code: 'no-element' });
-    expect(runs).toBe(3);
+    await expect(session.request('{')).rejects.toMatchObject({ code: 'gave-up' });
+    expect(runs).toBe(2);
   },
 );
 

@@ -98,7 +98,7 @@ test.each([1, 2])('a poison request is given up despite %i awaited closes in fin
     commits: false,
     maxDeliveryAttempts: 2,
   });
-  await expect(session.request('{')).rejects.toMatchObject({ code: 'no-element' });
+  await expect(session.request('{')).rejects.toMatchObject({ code: 'gave-up' });
   expect((await session.request('1')).text()).toBe('number');
   expect(received).toEqual(['{', '{', '1']);
 });
@@ -121,5 +121,5 @@ test('a request is given up if serve fails before it reads, and closes in finall
     commits: false,
     maxDeliveryAttempts: 2,
   });
-  await expect(session.request('tea')).rejects.toThrow('every server failed on the request');
+  await expect(session.request('tea')).rejects.toThrow('[gave-up]');
 });

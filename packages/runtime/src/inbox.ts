@@ -92,6 +92,11 @@ export class Inbox<Message extends { readonly data: Uint8Array }> {
     return this.#readerState === 'reading';
   }
 
+  /** Whether a loop waits for a message that has not arrived. */
+  get hasPendingRead(): boolean {
+    return this.#queue.hasPendingRead;
+  }
+
   /** Whether a loop has asked for a message, and has not been left early. Unlike `isReading`, this outlasts a timeout. */
   get hasOpenLoop(): boolean {
     return this.#hasOpenLoop;

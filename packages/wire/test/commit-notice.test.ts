@@ -11,6 +11,7 @@ it.each<[CommitNotice, number, string]>([
     '0000000500000000',
   ],
   [{ type: 'end-of-messages' }, 0x8055, ''],
+  [{ type: 'idle' }, 0x8057, ''],
 ])('encodes and decodes %o', (notice, code, hex) => {
   const cause = causeOfCommitNotice(notice);
   expect([cause.code, hexText(cause.data)]).toEqual([code, hex]);

@@ -132,16 +132,16 @@ export const commitMutations: readonly Mutation[] = [
   {
     name: 'poison-retried-forever',
     broken: 'maxDeliveryAttempts is ignored',
-    file: failures,
-    from: 'return ++this.#count;',
-    to: 'return 0;',
+    file: engine,
+    from: 'if (this.#quarantine.isExhausted) this.#giveUpWork();',
+    to: '',
   },
   {
     name: 'drain-counts-as-failure',
     broken: 'a drain counts towards maxDeliveryAttempts',
     file: failures,
-    from: "reason: 'closed', isFailure: false",
-    to: "reason: 'closed', isFailure: true",
+    from: "reason: 'closed', isReported",
+    to: "reason: 'closed', failure: 'crash', isReported",
   },
   {
     name: 'committed-state-not-restored',

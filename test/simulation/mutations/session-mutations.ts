@@ -55,7 +55,7 @@ export const sessionMutations: readonly Mutation[] = [
     name: 'no-failover',
     broken: 'a session does not look for another element when its element is lost',
     file: 'session/plain/session-engine.ts',
-    from: "    if (this.state.phase === 'connecting') this.#search.start();\n",
+    from: "    if (this.state.phase === 'connecting') this.#quarantine.searchAfter(kindOf(departure, repeatsWork));\n",
     to: '',
   },
 ];

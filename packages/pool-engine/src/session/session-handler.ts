@@ -36,7 +36,7 @@ export interface FailoverStarted {
   readonly lostCount?: number;
   /**
    * Those undelivered messages that are given up, because `maxDeliveryAttempts` elements in a row have failed before they acknowledged
-   * them. The end of the session reports them again. Empty with `resend: false`.
+   * them. The end of the session reports them again, with those that found no server but the spared one. Empty with `resend: false`.
    */
   readonly notResent: readonly Message[];
 }
@@ -61,6 +61,8 @@ export type SessionEnd =
   | 'state-refused'
   /** The server has called `fail`, or has no state key. */
   | 'session-failed'
+  /** With commits: the session's messages, job or state have failed at too many servers in a row. */
+  | 'gave-up'
   /** No element was found before the deadline: the reason of the last attempt. */
   | SelectionFailure;
 

@@ -1,6 +1,7 @@
 import type { PoolHandle, Profile } from '@rserpool/wire';
 import type { Host } from '../port/host.ts';
 import { maxCookieBytes } from './cookies/cookie-seal.ts';
+import { defaultMaxDeliveryAttempts } from './losses/server-losses.ts';
 import type { ElementConnector } from './search/element-connection.ts';
 import type { ElementSelector } from './search/element-selector.ts';
 
@@ -60,9 +61,9 @@ export interface SessionEngineOptions {
    */
   readonly resend?: boolean;
   /**
-   * A message or request is given up when this many servers in a row have failed before they acknowledged or answered it, since it may be
-   * what crashes them. Lost connections and timeouts count too, but not servers that reject the session or close it gracefully. With
-   * `commits`, the whole session ends then, even if the message was a request; `save` still returns its token. Default: 5.
+   * A message, a request or a resumed job fails with `'gave-up'` when this many servers in a row have failed with it, since it may be what
+   * crashes them. From the second failure on, the session pauses and spares one server. Exceptions of `serve`, lost connections and silence
+   * count too, but not rejections and drains. With `commits`, the whole session ends; `save` still returns its token. Default: 5.
    */
   readonly maxDeliveryAttempts?: number;
   /** False: the session neither names its pool nor asks for receipts, like a user that implements only the RFCs. Default: true. */
@@ -83,6 +84,6 @@ export const sessionDefaults = {
   maxMessageBytes: 1_048_576,
   maxCookieBytes,
   resend: true,
-  maxDeliveryAttempts: 5,
+  maxDeliveryAttempts: defaultMaxDeliveryAttempts,
   usesNotices: true,
 } as const;

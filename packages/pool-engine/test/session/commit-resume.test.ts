@@ -276,7 +276,7 @@ describe('the cause that a session names', () => {
     const { session, user } = open(world, { silenceTimeoutMs: 500 });
     session.send(message('a'));
     world.clock.runFor(60_000);
-    expect(user.events.at(-1)).toBe('ended: no-element [a]');
+    expect(user.events.at(-1)).toBe('ended: gave-up [a]');
     expect(session.problem).toMatch(cause);
     expect(session.problem).not.toMatch(/crash/);
   });

@@ -82,9 +82,11 @@ describe('a server that does not commit', () => {
     world.clock.runFor(29_000);
     expect(user.events).toEqual(['open 1']);
     world.clock.runFor(32_000);
-    expect(user.events).toEqual(['open 1', 'left 1: silent', 'resumed at 1', 'ended: no-element [a]']);
+    expect(user.events).toEqual(['open 1', 'left 1: silent', 'resumed at 1', 'ended: gave-up [a]']);
     expect(served).toEqual(['(new)', 'a', '(end)', '(new)', 'a', '(end)']);
-    expect(session.problem).toMatch(/2 attempts.*pass every message to session.commit/);
+    expect(session.problem).toMatch(
+      /message 1 of the session .1 bytes. has failed at 2 servers.*pass every message to session.commit/,
+    );
     expect(world.reports).toEqual([]);
   });
 

@@ -1,10 +1,9 @@
 import { expect, test, vi } from 'vitest';
-import { DeliveryAttempts } from '../../src/session/plain/delivery-attempts.ts';
 import { RequestQueue } from '../../src/session/plain/request-queue.ts';
 import { message } from './support/messages.ts';
 
 test('a request without onSendError is given up if it cannot be sent', () => {
-  const queue = new RequestQueue(new DeliveryAttempts(3));
+  const queue = new RequestQueue();
   const onReply = vi.fn();
   queue.push({ message: message('x'), onReply });
   queue.sendNext(() => {

@@ -32,7 +32,7 @@ describe('a message that every element fails on', () => {
     };
     killConnected();
     session.send(message('poison'));
-    world.clock.runFor(1_000);
+    world.clock.runFor(15_000);
     expect(user.events.filter((event) => event.startsWith('left'))).toEqual([
       'left 1: lost',
       'left 2: lost',
@@ -72,7 +72,7 @@ describe('a message that every element fails on', () => {
     };
     killConnected();
     session.send(message('poison'));
-    world.clock.runFor(1_000);
+    world.clock.runFor(60_000);
     expect(notResent.length).toBeGreaterThanOrEqual(8);
     expect(notResent.flat()).toEqual([]);
   });

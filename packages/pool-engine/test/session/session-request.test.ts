@@ -70,7 +70,7 @@ describe('a request', () => {
     ask('poison');
     ask('b');
     for (const elementId of [1, 2, 3]) {
-      world.clock.runFor(100);
+      world.clock.runFor(2_100); // the pause after the second loss
       expect(session.state.element?.elementId).toBe(elementId);
       world.kill(elementId);
     }
@@ -83,7 +83,7 @@ describe('a request', () => {
     const { world, user, replies, ask } = asking([silent, echo], { silenceTimeoutMs: 1_000 });
     world.clock.runFor(5_000);
     ask('a');
-    world.clock.runFor(1_100);
+    world.clock.runFor(1_350);
     expect(user.events).toEqual(['open 1', 'left 1: silent', 'resumed at 2']);
     world.clock.runFor(5_000);
     expect(replies).toEqual(['a -> re a']);

@@ -19,7 +19,9 @@ describe('an element that falls silent', () => {
     session.awaitReply(true); // says nothing new
     expect(user.events).toEqual(['open 1']);
     world.clock.runFor(50);
-    expect(user.events).toEqual(['open 1', 'left 1: silent', 'resumed at 2']);
+    expect(user.events).toEqual(['open 1', 'left 1: silent']);
+    world.clock.runFor(250); // the back-off
+    expect(user.events.at(-1)).toBe('resumed at 2');
     expect(world.reports).toEqual([1]);
   });
 
@@ -72,7 +74,7 @@ describe('an element that falls silent', () => {
     const { session, user } = world.openSession({ silenceTimeoutMs, resend: true });
     session.send(message('a'));
     session.awaitReply(true);
-    world.clock.runFor(2_100);
+    world.clock.runFor(2_350);
     expect(user.events.filter((event) => event.startsWith('left'))).toEqual([
       'left 1: silent',
       'left 2: silent',
@@ -89,7 +91,7 @@ describe('an element that falls silent', () => {
     world.cut(1);
     session.send(message('a'));
     session.awaitReply(true);
-    world.clock.runFor(1_100);
+    world.clock.runFor(1_350);
     expect(user.events).toEqual(['open 1', 'left 1: silent', 'resumed at 2', 'message re a']);
   });
 });

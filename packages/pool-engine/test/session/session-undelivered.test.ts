@@ -49,7 +49,7 @@ describe('messages at a failover', () => {
     user.onEvent = (event) => {
       if (event === 'resumed at 2') world.kill(2);
     };
-    world.clock.runFor(100);
+    world.clock.runFor(2_100);
     expect(user.events.filter((event) => event.startsWith('left'))).toEqual(['left 1: lost', 'left 2: lost']);
     expect(last.sessions[0]?.events).toEqual(['message a']);
   });

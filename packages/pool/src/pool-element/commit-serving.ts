@@ -93,6 +93,7 @@ export class CommitServing implements ServingMode {
         this.inbox.push(message);
         if (!this.#isServing) this.#watchForAbandoned();
       },
+      isIdle: () => this.#backlogCount === 0 && (this.inbox.hasPendingRead || !this.#isServing),
       onMessagesEnded: () => {
         this.#endReason = 'closed';
         this.inbox.end();
@@ -132,7 +133,11 @@ export class CommitServing implements ServingMode {
     const { settings, events } = this.#session;
     const messages = this.inbox.reader(() => events.replay());
     return yieldingReader(settings.host, {
-      ...messages,
+      next: () => {
+        const result = messages.next();
+        this.engine.checkIdle();
+        return result;
+      },
       return: () => {
         const result = messages.return();
         this.#watchForAbandoned();
@@ -284,6 +289,7 @@ export class CommitServing implements ServingMode {
     }
     this.#isServing = false;
     this.finishClose();
+    this.engine.checkIdle();
     this.#watchForAbandoned();
   }
 
@@ -309,6 +315,7 @@ export class CommitServing implements ServingMode {
     this.#committedCount += count;
     this.#backlogSinceMs = host.nowMs();
     if (metrics !== undefined) metrics.commitCount++;
+    this.engine.checkIdle();
   }
 
   /** `serve` need not return at all. A drain sets its own limit, but can be called off. */

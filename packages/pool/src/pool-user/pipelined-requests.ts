@@ -1,4 +1,5 @@
 import type { Host, Message } from '@rserpool/pool-engine';
+import type { Withdraw } from '@rserpool/pool-engine/internal';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { waitFor } from '../waiting.ts';
 import type { Deferred, Wait } from '../waiting.ts';
@@ -7,7 +8,7 @@ interface PendingRequest {
   readonly sentAtMs: number;
   readonly wait: Wait;
   readonly reply: Deferred<Message>;
-  readonly withdraw: () => void;
+  readonly withdraw: Withdraw;
 }
 
 /**
@@ -25,13 +26,14 @@ export class PipelinedRequests {
     this.#host = host;
   }
 
-  async wait(reply: Deferred<Message>, withdraw: () => void, wait: Wait): Promise<Message> {
+  async wait(reply: Deferred<Message>, withdraw: Withdraw, wait: Wait): Promise<Message> {
     const request = { sentAtMs: this.#host.nowMs(), wait, reply, withdraw };
     this.#pending.add(request);
     const onGivenUp = (error: RSerPoolError): void => {
       if (!this.#pending.delete(request)) return;
-      withdraw();
-      if (error.code === ErrorCode.timeout && ++this.#timeoutsInARow === 2) this.#shedLoad(error);
+      const isTimeout = error.code === ErrorCode.timeout;
+      withdraw(isTimeout ? 'timeout' : undefined);
+      if (isTimeout && ++this.#timeoutsInARow === 2) this.#shedLoad(error);
     };
     try {
       const message = await waitFor(this.#host, reply.promise, { ...wait, onGivenUp });
@@ -49,7 +51,7 @@ export class PipelinedRequests {
     for (const request of this.#pending) {
       if (halfTimeAtMs(request) > nowMs) continue;
       this.#pending.delete(request);
-      request.withdraw();
+      request.withdraw('timeout');
       request.reply.reject(new RSerPoolError(ErrorCode.timeout, text, { cause }));
     }
   }

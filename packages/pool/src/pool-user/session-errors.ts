@@ -28,7 +28,7 @@ export const lostSessionText =
 /** Why a session without commits has not delivered messages, if it had a server for them. */
 export const lossTexts: Readonly<Record<Exclude<LossCause, 'no-element'>, string>> = {
   attempts:
-    "'maxDeliveryAttempts' servers in a row have failed before they took the messages, so they were not sent again; check the servers' logs",
+    "'maxDeliveryAttempts' servers in a row have failed before they took the messages, or only the spared server was left, so they were not sent again; check the servers' logs",
   'not-kept':
     "a server has left more messages unread than the session had kept; to keep more, raise 'maxQueuedMessages' and 'maxQueuedBytes'",
   unsendable: "the connection cannot carry the messages; check their 'streamId' and their size",
@@ -42,9 +42,15 @@ export const lossTexts: Readonly<Record<Exclude<LossCause, 'no-element'>, string
   misbehaved: 'the server has broken the protocol',
 };
 
+/** The codes of those causes that are not `no-element`. */
+export const lossCodes: Readonly<Partial<Record<LossCause, ErrorCode>>> = {
+  attempts: ErrorCode.gaveUp,
+  unsendable: ErrorCode.invalidArgument,
+};
+
 export function requestGivenUp(what: string): RSerPoolError {
-  const text = `${what}: every server failed on the request, so it is not retried again (maxDeliveryAttempts); check the servers' logs. Lost connections and 'silenceTimeoutMs' count as failures too`;
-  return new RSerPoolError(ErrorCode.noElement, text);
+  const text = `${what}: the request has failed at 'maxDeliveryAttempts' servers in a row, or only the spared server was left, so it is not sent again; check the servers' logs. Lost connections and 'silenceTimeoutMs' count as failures too`;
+  return new RSerPoolError(ErrorCode.gaveUp, text);
 }
 
 export function sessionClosed(what: string): RSerPoolError {
@@ -76,5 +82,6 @@ export function closedError(
     return new RSerPoolError(ErrorCode.aborted, `${what}: the session was aborted`, {
       cause: signal?.reason,
     });
+  if (code === 'gave-up') return new RSerPoolError(ErrorCode.gaveUp, `${what}: ${obstacle.text}`);
   return obstacleError(what, obstacle);
 }

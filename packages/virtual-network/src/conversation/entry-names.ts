@@ -3,7 +3,7 @@ import { keysOf } from './keys-of.ts';
 import type { ConversationEvent, ConversationMessage } from './conversation-log.ts';
 
 /** Of sessions with commits. */
-const notices = ['hello', 'welcome', 'commit', 'end-of-messages', 'receipt', 'closing-ack'] as const;
+const notices = ['hello', 'welcome', 'commit', 'end-of-messages', 'idle', 'receipt', 'closing-ack'] as const;
 
 /** Names of messages. */
 export const messageTypes: readonly ConversationMessage['type'][] = [

@@ -17,10 +17,15 @@ interface EndOfMessages {
   readonly type: 'end-of-messages';
 }
 
-/** The session notices that are sent only after both sides have agreed to commits. */
-export type CommitNotice = SessionCommit | EndOfMessages;
+/** The pool element's application has committed all messages, and waits for the next one. */
+interface SessionIdle {
+  readonly type: 'idle';
+}
 
-const causeCodes = { commit: 0x8054, 'end-of-messages': 0x8055 } as const;
+/** The session notices that are sent only after both sides have agreed to commits. */
+export type CommitNotice = SessionCommit | EndOfMessages | SessionIdle;
+
+const causeCodes = { commit: 0x8054, 'end-of-messages': 0x8055, idle: 0x8057 } as const;
 const hasCookieFlag = 1;
 const hasReplyFlag = 2;
 const checkpointFlag = 4;
@@ -39,6 +44,7 @@ export function causeOfCommitNotice(notice: CommitNotice): ErrorCause {
 /** @returns undefined for any other cause, and for a malformed notice */
 export function commitNoticeOfCause({ code, data }: ErrorCause): CommitNotice | undefined {
   if (code === causeCodes['end-of-messages']) return { type: 'end-of-messages' };
+  if (code === causeCodes.idle) return { type: 'idle' };
   if (code !== causeCodes.commit || data.length < commitBytes) return undefined;
   const reader = new ByteReader(data);
   const flags = reader.u32();

@@ -24,6 +24,8 @@ export interface SessionHello {
   readonly acceptsEmptyCommits?: true;
   /** With `commits`: the user knows checkpoints, and gives a state in parts only to an element that knows them too. One of 0.8.0 does not. */
   readonly extendedStates?: true;
+  /** With `commits`: the user accepts the notice Idle. */
+  readonly idleNotices?: true;
 }
 
 /** The pool element names its pool and itself. */
@@ -37,6 +39,8 @@ export interface SessionWelcome {
   readonly resumable?: true;
   /** With `commits`: the element restores states in parts. One of 0.8.0 would restore only the private part. */
   readonly extendedStates?: true;
+  /** With `commits`: the element sends the notice Idle to a user that accepts it. */
+  readonly idleNotices?: true;
 }
 
 const receiptStatuses = ['open', 'closing', 'closed', 'failed'] as const;
@@ -66,6 +70,7 @@ const hasCookieFlag = 4;
 const acceptsEmptyCommitsFlag = 8;
 const resumableFlag = 16;
 const extendedStatesFlag = 32;
+const idleNoticesFlag = 64;
 const discardsUnreadFlag = 1;
 const readCountBytes = 12;
 
@@ -89,7 +94,9 @@ export function causeOfNotice(notice: SessionNotice): ErrorCause {
 
 function greetingFlags(notice: SessionHello | SessionWelcome): number {
   const shared =
-    (notice.commits === true ? commitsFlag : 0) | (notice.extendedStates === true ? extendedStatesFlag : 0);
+    (notice.commits === true ? commitsFlag : 0) |
+    (notice.extendedStates === true ? extendedStatesFlag : 0) |
+    (notice.idleNotices === true ? idleNoticesFlag : 0);
   if (notice.type === 'welcome') return shared | (notice.resumable === true ? resumableFlag : 0);
   return (
     shared |
@@ -145,6 +152,7 @@ function readGreeting(flags: number, reader: ByteReader): Omit<SessionWelcome, '
     poolHandle,
     ...((flags & commitsFlag) !== 0 && { commits: true }),
     ...((flags & extendedStatesFlag) !== 0 && { extendedStates: true }),
+    ...((flags & idleNoticesFlag) !== 0 && { idleNotices: true }),
   };
 }
 

@@ -1,13 +1,13 @@
-import type { Message } from '../../port/association.ts';
 import { stateRefusedText } from '../cookies/state-refusals.ts';
 import type { StateVerdict } from '../cookies/state-refusals.ts';
+import type { DepartureKind } from '../losses/session-quarantine.ts';
 import type { FailoverReason } from '../session-handler.ts';
 import type { LinkEnd } from './commit-link.ts';
 
 interface Consequences {
   readonly reason: FailoverReason;
-  /** Whether an uncommitted message may be the cause, so that the end counts towards `maxDeliveryAttempts`. */
-  readonly isFailure: boolean;
+  /** Set if the session's work may be the cause, so that the end can count towards `maxDeliveryAttempts`. */
+  readonly failure?: 'crash' | 'exception';
   /** Whether the registrar should check the server. */
   readonly isReported: boolean;
 }
@@ -18,28 +18,41 @@ interface Timeouts {
 }
 
 export const consequencesOf: Readonly<Record<LinkEnd, Consequences>> = {
-  lost: { reason: 'lost', isFailure: true, isReported: true },
-  aborted: { reason: 'aborted', isFailure: true, isReported: true },
-  failed: { reason: 'aborted', isFailure: true, isReported: true },
-  silent: { reason: 'silent', isFailure: true, isReported: true },
-  'commit-timeout': { reason: 'silent', isFailure: true, isReported: false },
-  misbehaved: { reason: 'misbehaved', isFailure: true, isReported: false },
-  closed: { reason: 'closed', isFailure: false, isReported: false },
-  requested: { reason: 'requested', isFailure: false, isReported: false },
-  rejected: { reason: 'rejected', isFailure: false, isReported: false },
-  'state-refused': { reason: 'rejected', isFailure: false, isReported: false },
-  'state-misread': { reason: 'misbehaved', isFailure: false, isReported: false },
-  'not-resumable': { reason: 'rejected', isFailure: false, isReported: false },
-  'no-parts': { reason: 'rejected', isFailure: false, isReported: false },
-  'no-commits': { reason: 'rejected', isFailure: false, isReported: false },
-  'hello-ignored': { reason: 'silent', isFailure: false, isReported: false },
-  'no-welcome': { reason: 'silent', isFailure: false, isReported: false },
-  'wrong-pool': { reason: 'rejected', isFailure: false, isReported: true },
+  lost: { reason: 'lost', failure: 'crash', isReported: true },
+  aborted: { reason: 'aborted', failure: 'crash', isReported: true },
+  failed: { reason: 'aborted', failure: 'exception', isReported: true },
+  silent: { reason: 'silent', failure: 'crash', isReported: true },
+  'commit-timeout': { reason: 'silent', failure: 'crash', isReported: false },
+  misbehaved: { reason: 'misbehaved', failure: 'crash', isReported: false },
+  closed: { reason: 'closed', isReported: false },
+  requested: { reason: 'requested', isReported: false },
+  'request-timeout': { reason: 'requested', isReported: false },
+  rejected: { reason: 'rejected', isReported: false },
+  'state-refused': { reason: 'rejected', isReported: false },
+  'state-misread': { reason: 'misbehaved', isReported: false },
+  'not-resumable': { reason: 'rejected', isReported: false },
+  'no-parts': { reason: 'rejected', isReported: false },
+  'no-commits': { reason: 'rejected', isReported: false },
+  'hello-ignored': { reason: 'silent', isReported: false },
+  'no-welcome': { reason: 'silent', failure: 'crash', isReported: false },
+  'wrong-pool': { reason: 'rejected', isReported: true },
 };
 
 /** Whether the server has shown that it has no commits. */
 export function lacksCommits(end: LinkEnd): boolean {
   return end === 'no-commits' || end === 'hello-ignored';
+}
+
+/** @param hasAgreed whether the server had agreed to commits */
+export function departureKindOf(end: LinkEnd, hasAgreed: boolean): DepartureKind {
+  if (!hasAgreed || consequencesOf[end].reason === 'rejected') return 'not-taken';
+  return end === 'silent' || end === 'commit-timeout' || end === 'request-timeout' ? 'timeout' : 'other';
+}
+
+/** For how long a server had sent nothing when the client left it. */
+export function silenceBeforeMs(end: LinkEnd, { commitTimeoutMs, silenceTimeoutMs }: Timeouts): number {
+  if (end === 'silent') return silenceTimeoutMs;
+  return end === 'commit-timeout' ? commitTimeoutMs : 0;
 }
 
 /** @param hasAgreed whether the server had agreed to commits, and so was sent the cookie */
@@ -71,7 +84,7 @@ export const commitProblems = {
 } as const;
 
 /** The same for a link that has ended before the server agreed. */
-export const greetingProblems: Readonly<Partial<Record<LinkEnd, string>>> = {
+const greetingProblems: Readonly<Partial<Record<LinkEnd, string>>> = {
   'no-commits': commitProblems.notAgreed,
   'no-welcome': commitProblems.noWelcome,
   'hello-ignored': commitProblems.helloIgnored,
@@ -81,6 +94,11 @@ export const greetingProblems: Readonly<Partial<Record<LinkEnd, string>>> = {
   'state-refused': stateRefusedText,
   rejected: "the last server was full or draining; add servers, or raise their 'maxSessions'",
 };
+
+/** @param isPoolKnown whether a server has agreed before. The pool then has commits, so a silent server is only slow. */
+export function greetingProblem(end: LinkEnd, isPoolKnown: boolean): string | undefined {
+  return end === 'no-welcome' && isPoolKnown ? commitProblems.slowServer : greetingProblems[end];
+}
 
 /** Why a server that had agreed has sent the session away. The search cannot know this, and would only say that it finds no server. */
 export const departureProblems: Readonly<Partial<Record<LinkEnd, string>>> = {
@@ -92,31 +110,19 @@ export const departureProblems: Readonly<Partial<Record<LinkEnd, string>>> = {
     "the last server has rejected the session, because it was full or draining, or 'serve' has called session.reject",
 };
 
-/** Counts the servers in a row that have failed with the same oldest uncommitted message. */
-export class CommitFailures {
-  #oldest: Message | undefined;
-  #count = 0;
-
-  /** @returns the count, including this failure */
-  add(oldest: Message): number {
-    if (oldest !== this.#oldest) this.#count = 0;
-    this.#oldest = oldest;
-    return ++this.#count;
-  }
-
-  /** Why the session gives up. */
-  explain(lastEnd: LinkEnd, { commitTimeoutMs, silenceTimeoutMs }: Timeouts): string {
-    const advice =
-      "If the servers have stopped, a message of this session or of another one may be the cause. Dropped connections add up until the oldest message is committed; a short 'maxWaitMs' in session.batches prevents that";
-    const causes: Partial<Record<LinkEnd, string>> = {
-      'commit-timeout': commitProblems.timeout(commitTimeoutMs),
-      failed:
-        "'serve' has thrown, so check the servers' logs. Retry temporary errors inside 'serve'. To skip a bad message that can never succeed, commit it; to end the session with a reason, call session.fail",
-      aborted: `${commitProblems.aborted}. ${advice}`,
-      lost: `the last connection was lost; the network has dropped it, or the server's process or machine has stopped. ${advice}`,
-      silent: `the last server was silent for ${silenceTimeoutMs} ms (silenceTimeoutMs); 'serve' may have waited for a database or for a full batch, or the server was blocked or cut off. Raise that option above the longest such wait, or remove it`,
-    };
-    const cause = causes[lastEnd] ?? 'the last server broke the protocol of commits';
-    return `${this.#count} attempts in a row ended without a commit (maxDeliveryAttempts); ${cause}`;
-  }
+/** How the last server of a session that gives up has failed, and what to do. */
+export function lastLossText(end: LinkEnd, { commitTimeoutMs, silenceTimeoutMs }: Timeouts): string {
+  const advice =
+    "If the servers have stopped, this session or another one may be the cause. Dropped connections add up until a message is committed; a short 'maxWaitMs' in session.batches prevents that";
+  const causes: Partial<Record<LinkEnd, string>> = {
+    'commit-timeout': commitProblems.timeout(commitTimeoutMs),
+    'no-welcome':
+      "the last server has not confirmed the session's state in time; restoring it may block the server",
+    failed:
+      "'serve' has thrown, so check the servers' logs. Retry errors that last longer than a few seconds inside 'serve'. To skip a bad message that can never succeed, commit it; to end the session with a reason, call session.fail",
+    aborted: `${commitProblems.aborted}. ${advice}`,
+    lost: `the last connection was lost; the network has dropped it, or the server's process or machine has stopped. ${advice}`,
+    silent: `the last server was silent for ${silenceTimeoutMs} ms (silenceTimeoutMs); 'serve' may have waited for a database or for a full batch, or the server was blocked or cut off. Raise that option above the longest such wait, or remove it`,
+  };
+  return causes[end] ?? 'the last server broke the protocol of commits';
 }

@@ -57,7 +57,9 @@ export type LinkEnd =
   | 'not-resumable'
   /** The session's state is in parts, and the server would restore only one of them. */
   | 'no-parts'
-  | 'commit-timeout';
+  | 'commit-timeout'
+  /** The client has withdrawn a request after its timeout. */
+  | 'request-timeout';
 
 /** What a link tells its server before any message. */
 export interface LinkStart {
@@ -70,9 +72,13 @@ export interface LinkStart {
 }
 
 export interface CommitLinkOwner {
+  /** The server has shown that it is alive, and is about to get the cookie. */
+  onWelcome(welcome: SessionWelcome): void;
   /** The server has agreed to commits, and was sent the cookie, so it can get messages. */
   onAgreed(): void;
   onCommit(commit: Commit): void;
+  /** The server's application waits for the next message. */
+  onIdle(): void;
   /** A message that belongs to no commit. */
   onMessage(message: Message): void;
   /** The server has ended the session for good. The link then ends too. */
@@ -262,6 +268,7 @@ export class CommitLink implements AssociationHandler {
     else if (this.agreedAtMs === undefined && notice?.type === 'receipt') this.leave('rejected');
     else if (this.#isGreeting || this.#partial !== undefined) this.#onUnexpected();
     else if (notice?.type === 'commit') this.#collect(notice);
+    else if (notice?.type === 'idle') this.#owner.onIdle();
     else if (notice?.type === 'receipt') this.#onReceipt(notice, failureOf(message));
     else this.#onUnexpected();
   }
@@ -282,7 +289,10 @@ export class CommitLink implements AssociationHandler {
     } else if (welcome.commits !== true) this.leave('no-commits');
     else if (isResuming && welcome.resumable !== true) this.leave('not-resumable');
     else if (hasParts && welcome.extendedStates !== true) this.leave('no-parts');
-    else this.#echoCookie();
+    else {
+      this.#owner.onWelcome(welcome);
+      this.#echoCookie();
+    }
   }
 
   #echoCookie(): void {

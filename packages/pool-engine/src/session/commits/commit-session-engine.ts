@@ -6,9 +6,10 @@ import { CloseWatchdog } from '../close-watchdog.ts';
 import { CookieStore } from '../cookies/cookie-store.ts';
 import { misreadCookieText } from '../cookies/misread-cookie.ts';
 import { StateRefusals, stateRefusedText } from '../cookies/state-refusals.ts';
+import { SessionQuarantine } from '../losses/session-quarantine.ts';
 import type { ElementConnection } from '../search/element-connection.ts';
 import { ElementSearch } from '../search/element-search.ts';
-import type { SessionRequest } from '../plain/request-queue.ts';
+import type { SessionRequest, Withdraw } from '../plain/request-queue.ts';
 import type {
   FailoverStarted,
   PositionedMessage,
@@ -22,18 +23,22 @@ import { helloFor } from '../session-notices.ts';
 import { sessionDefaults } from '../session-options.ts';
 import type { SessionEngineOptions } from '../session-options.ts';
 import { SilenceWatchdog, bulkBytes } from '../silence-watchdog.ts';
+import { CloseSearchLimit } from './close-search-limit.ts';
 import {
-  CommitFailures,
   commitProblems,
   consequencesOf,
+  departureKindOf,
   departureProblems,
-  greetingProblems,
+  greetingProblem,
   lacksCommits,
+  lastLossText,
+  silenceBeforeMs,
   verdictOf,
 } from './commit-failures.ts';
 import { CommitLink } from './commit-link.ts';
 import type { Commit, LinkEnd } from './commit-link.ts';
 import { CommitLog } from './commit-log.ts';
+import { CommitLosses } from './commit-losses.ts';
 import { checkCommitMessage } from './commit-message.ts';
 
 /** All that a session needs to continue in another process. */
@@ -84,16 +89,14 @@ export class CommitSessionEngine {
   readonly #handler: SessionHandler;
   readonly #search: ElementSearch;
   readonly #log: CommitLog;
-  readonly #failures = new CommitFailures();
+  readonly #quarantine: SessionQuarantine;
+  readonly #losses: CommitLosses;
+  readonly #closeSearchLimit: CloseSearchLimit;
   readonly #refusals: StateRefusals;
   readonly #silenceWatchdog: SilenceWatchdog;
   readonly #commitWatchdog: SilenceWatchdog;
   #closeWatchdog: CloseWatchdog | undefined;
   #backupTimer: Timer | undefined;
-  /** Runs while a closing session has no server. */
-  #searchTimer: Timer | undefined;
-  /** When that timer expires. It outlasts servers that only reject or close the session, which could otherwise prolong a close forever. */
-  #searchEndsAtMs: number | undefined;
   #phase: Phase = { name: 'idle' };
   #link: CommitLink | undefined;
   #failover: { readonly event: FailoverStarted; readonly noticedAtMs: number } | undefined;
@@ -102,6 +105,10 @@ export class CommitSessionEngine {
   #failure: SessionFailure | undefined;
   /** How the session lost its server. Undefined once it has the next one. */
   #departure: LinkEnd | undefined;
+  /** The last end of a link that has counted as a loss. */
+  #lastLoss: LinkEnd = 'lost';
+  /** How the session leaves a server that has a withdrawn request. */
+  #withdrawalEnd: 'requested' | 'request-timeout' = 'requested';
   /** True from the start with a saved session until a server has accepted that. */
   #isResuming: boolean;
   #hasLinkCommitted = false;
@@ -125,7 +132,19 @@ export class CommitSessionEngine {
     this.#search = new ElementSearch(this.#options, {
       onFound: (connection) => this.#onFound(connection),
       onGivenUp: (reason) => this.#endSearch(reason),
+      spared: () => this.#quarantine.spared,
     });
+    this.#quarantine = new SessionQuarantine(this.#options, this.#search, {
+      hasServer: () => this.#link !== undefined,
+      onNoOtherServer: () => this.#giveUpWork(),
+    });
+    this.#losses = new CommitLosses(host, this.#log, this.#quarantine);
+    this.#closeSearchLimit = new CloseSearchLimit(
+      host,
+      commitTimeoutMs,
+      () => this.#quarantine.pausedAtMs,
+      () => this.#endSearch('no-element'),
+    );
     this.#refusals = new StateRefusals(this.#options, {
       hasElement: () => this.#link !== undefined,
       onGivenUp: () => this.#giveUp('state-refused'),
@@ -143,7 +162,11 @@ export class CommitSessionEngine {
     if (this.isStateRefused)
       return this.#departure === 'state-misread' ? misreadCookieText : stateRefusedText;
     const greetingEnd = this.#link?.greetingEnd;
-    return this.#problem ?? (greetingEnd && this.#greetingProblem(greetingEnd));
+    return (
+      this.#problem ??
+      (greetingEnd && greetingProblem(greetingEnd, this.#isPoolKnown)) ??
+      this.#quarantine.problem
+    );
   }
 
   /** Why the session is looking for a server, if its last one has sent it away. */
@@ -162,9 +185,9 @@ export class CommitSessionEngine {
     return this.#log.position;
   }
 
-  /** When a message was last committed; -Infinity before that. A commit without messages does not count. */
-  get lastCommitAtMs(): number {
-    return this.#lastCommitAtMs;
+  /** When a request's default timeout has last started again: at the commit of a message, or after a pause. -Infinity before that. */
+  get timeoutRenewedAtMs(): number {
+    return Math.max(this.#lastCommitAtMs, this.#quarantine.pausedAtMs);
   }
 
   /** Consistent at any moment, also in callbacks and after the end. Do not write into the cookie. */
@@ -220,12 +243,13 @@ export class CommitSessionEngine {
    * when the messages before the request are committed. Leaving sooner would restart their work.
    * @throws TransportError for an invalid message
    */
-  request(request: SessionRequest): () => void {
+  request(request: SessionRequest): Withdraw {
     checkCommitMessage(request.message, this.#options.maxMessageBytes);
     if (this.#acceptsMessages) this.#log.add(request.message, request);
     this.#advance();
-    return () => {
+    return (cause) => {
       if (!this.#log.withdraw(request)) return;
+      this.#withdrawalEnd = cause === 'timeout' ? 'request-timeout' : 'requested';
       this.#advance();
       if (this.#isSenderWaiting) this.#options.host.setTimer(0, () => this.#notifyWritable());
     };
@@ -292,10 +316,17 @@ export class CommitSessionEngine {
       commits: true,
       acceptsEmptyCommits: true,
       extendedStates: true,
+      idleNotices: true,
       ...(cookie !== undefined && { hasCookie: true as const }),
     } as const;
     const start = { hello, cookie, isResuming: this.#isResuming, isPoolKnown: this.#isPoolKnown };
     const link: CommitLink = new CommitLink(connection, start, this.#options, {
+      onWelcome: ({ idleNotices }) =>
+        this.#losses.onVisit(elementId, {
+          hasState: cookie !== undefined,
+          reportsIdle: idleNotices === true,
+        }),
+      onIdle: () => this.#losses.onIdle(),
       onAgreed: () => this.#onAgreed(link),
       onCommit: (commit) => this.#onCommit(link, commit),
       onMessage: (message) => this.#onMessage(message),
@@ -341,7 +372,7 @@ export class CommitSessionEngine {
       return;
     }
     if (count > this.#log.countBeforeWithdrawn) {
-      link.leave('requested');
+      link.leave(this.#withdrawalEnd);
       return;
     }
     const isCountValid = count > 0 && count <= this.#log.sentCount;
@@ -350,7 +381,8 @@ export class CommitSessionEngine {
       return;
     }
     const requests = this.#log.commit(count);
-    if (count > 0) this.#lastCommitAtMs = this.#options.host.nowMs();
+    this.#lastCommitAtMs = this.#options.host.nowMs();
+    this.#losses.onCommit(count);
     this.#hasLinkCommitted = true;
     this.#renewSearch();
     this.#commitWatchdog.heard();
@@ -374,6 +406,7 @@ export class CommitSessionEngine {
       return;
     }
     this.#noteSignOfLife();
+    this.#losses.onCheckpoint();
     this.#handler.onCookie(cookie.length);
   }
 
@@ -386,7 +419,10 @@ export class CommitSessionEngine {
   #onMessage(message: Message): void {
     this.#noteSignOfLife();
     this.#countReceived(message);
+    this.#losses.onMessage();
+    const { parts } = this.cookie;
     this.#handler.onMessage(message);
+    if (this.cookie.parts !== parts) this.#losses.onProgress(); // the application has derived a state
   }
 
   #noteSignOfLife(): void {
@@ -447,16 +483,28 @@ export class CommitSessionEngine {
       this.#giveUp('state-refused');
       return;
     }
-    if (link.agreedAtMs === undefined) this.#problem = this.#greetingProblem(end);
+    if (!this.#noteLoss(end)) return;
+    if (link.agreedAtMs === undefined) this.#problem = greetingProblem(end, this.#isPoolKnown);
     else this.#failOver(link, end, link.agreedAtMs);
     this.#notifyWritable();
     this.#advance();
-    if (!this.#isOver) this.#search.start();
+    if (!this.#isOver) this.#quarantine.searchAfter(departureKindOf(end, link.agreedAtMs !== undefined));
   }
 
-  /** A pool in which a server has agreed before has commits, so a silent server there is only slow. */
-  #greetingProblem(end: LinkEnd): string | undefined {
-    return end === 'no-welcome' && this.#isPoolKnown ? commitProblems.slowServer : greetingProblems[end];
+  /** @returns false if the session has given up */
+  #noteLoss(end: LinkEnd): boolean {
+    const { failure } = consequencesOf[end];
+    const silentMs = silenceBeforeMs(end, this.#options);
+    if (!this.#losses.onVisitEnded({ failure, silentMs, awaitsReply: this.#awaitsReply })) return true;
+    this.#lastLoss = end;
+    if (this.#log.length > 0) this.#renewSearch();
+    if (this.#quarantine.isExhausted) this.#giveUpWork();
+    return !this.#isOver;
+  }
+
+  #giveUpWork(): void {
+    this.#problem = `${this.#quarantine.giveUp()}; ${lastLossText(this.#lastLoss, this.#options)}`;
+    this.#giveUp('gave-up');
   }
 
   /** @returns false if the session must end, since a server has misread its state, or none has accepted it in time */
@@ -472,23 +520,14 @@ export class CommitSessionEngine {
   }
 
   #failOver({ element }: CommitLink, end: LinkEnd, agreedAtMs: number): void {
-    const { host, retryDelayMs, deadlineMs, maxDeliveryAttempts } = this.#options;
-    const { reason, isFailure } = consequencesOf[end];
+    const { host, retryDelayMs, deadlineMs } = this.#options;
+    const { reason } = consequencesOf[end];
     this.#log.rewind();
-    const { oldest } = this.#log;
-    if (oldest !== undefined && isFailure) {
-      if (this.#failures.add(oldest) >= maxDeliveryAttempts) {
-        this.#problem = this.#failures.explain(end, this.#options);
-        this.#giveUp('no-element');
-        return;
-      }
-      this.#renewSearch();
-    }
-    if (oldest !== undefined && end === 'closed' && !this.#hasLinkCommitted)
+    if (this.#log.length > 0 && end === 'closed' && !this.#hasLinkCommitted)
       this.#problem = commitProblems.closedEarly;
     // A server that has stayed connected counts as working, even if it had nothing to commit.
     const hasStayed = host.nowMs() - agreedAtMs >= Math.min(retryDelayMs.max, deadlineMs / 2);
-    if (hasStayed || end === 'requested') this.#search.succeeded();
+    if (hasStayed || reason === 'requested') this.#search.succeeded();
     // No messages are listed, because a listener that resent them would duplicate them.
     const event = { from: element, reason, undelivered: [], notResent: [] };
     this.#failover = { event, noticedAtMs: host.nowMs() };
@@ -501,12 +540,12 @@ export class CommitSessionEngine {
   /** The next search for a server gets its full time. */
   #renewSearch(): void {
     this.#search.succeeded();
-    this.#searchEndsAtMs = undefined;
+    this.#closeSearchLimit.renew();
   }
 
   /** Sends what the server can take, and moves a close forward. */
   #advance(): void {
-    if (this.#log.countBeforeWithdrawn === 0) this.#activeLink?.leave('requested');
+    if (this.#log.countBeforeWithdrawn === 0) this.#activeLink?.leave(this.#withdrawalEnd);
     const link = this.#activeLink;
     for (let message; link?.canSend === true && (message = this.#log.takeUnsent()) !== undefined;) {
       link.send(message);
@@ -538,12 +577,7 @@ export class CommitSessionEngine {
     if (hasServer && (isClosing || isWithdrawing || this.#isSenderWaiting)) this.#commitWatchdog.start();
     else this.#commitWatchdog.stop();
 
-    this.#searchTimer?.cancel();
-    const { host, commitTimeoutMs } = this.#options;
-    if (hasServer || !isClosing || commitTimeoutMs === Infinity) return;
-    this.#searchEndsAtMs ??= host.nowMs() + commitTimeoutMs;
-    const leftMs = Math.max(0, this.#searchEndsAtMs - host.nowMs());
-    this.#searchTimer = host.setTimer(leftMs, () => this.#endSearch('no-element'));
+    this.#closeSearchLimit.update(isClosing && !hasServer);
   }
 
   #completeClose(link: CommitLink | undefined): void {
@@ -571,6 +605,7 @@ export class CommitSessionEngine {
   #beginEnd(code: SessionEnd): void {
     this.#phase = { name: 'ending', code };
     this.#search.stop();
+    this.#quarantine.stop();
     if (code === 'state-refused') this.#refusals.stop();
     else this.#refusals.clear(); // an earlier refusal does not explain this end
     this.#backupTimer?.cancel();

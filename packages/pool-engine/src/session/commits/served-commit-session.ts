@@ -26,6 +26,7 @@ import { isWantedElement, logWrongClient, noticeMessage } from '../session-notic
 import { sessionDefaults } from '../session-options.ts';
 import { SilenceWatchdog } from '../silence-watchdog.ts';
 import { checkCommitMessage, commitNoticeMessage, noticeOf } from './commit-message.ts';
+import { IdleNotices } from './idle-notices.ts';
 
 export interface ServedCommitHandler extends Pick<
   Required<ServedSessionHandler>,
@@ -33,6 +34,8 @@ export interface ServedCommitHandler extends Pick<
 > {
   /** The session has no state yet. Otherwise it begins with `onState` or `onStateRefused`. */
   onNewSession(): void;
+  /** Whether the application has committed all messages and waits for the next. With it, the owner must call `checkIdle`. */
+  isIdle?(): boolean;
   /** The seal threw when the client's cookie was to get the current key. The client keeps the cookie that it has. */
   onResealFailed?(thrown: unknown): void;
   /** The client is closing, and all its messages have arrived. It waits for their commits. */
@@ -76,6 +79,8 @@ export class ServedCommitSession implements AssociationHandler {
   /** Runs until the client has sent a cookie or a message. */
   readonly #idleWatchdog: SilenceWatchdog;
   #closeWatchdog: CloseWatchdog | undefined;
+  /** Defined once the client has asked for them. */
+  #idleNotices: IdleNotices | undefined;
   #state: State = 'greeting';
   #localEnd: LocalEnd | undefined;
   /** The cookie that the client has after all commits so far. It is kept only if `reseal` may need it. */
@@ -113,6 +118,7 @@ export class ServedCommitSession implements AssociationHandler {
       elementId,
       commits: true,
       extendedStates: true,
+      ...(handler.isIdle !== undefined && { idleNotices: true }),
       ...(resumable === true && { resumable }),
     };
   }
@@ -151,7 +157,13 @@ export class ServedCommitSession implements AssociationHandler {
     if (state !== undefined && cookie === undefined) return 'too-large';
     if (this.hasEnded) return 'ended';
     this.#sendCommit(count, cookie, reply);
+    this.#idleNotices?.onCommit();
     return 'sent';
+  }
+
+  /** Call it when the application may have become idle. The client then does not blame the session if this server fails. */
+  checkIdle(): void {
+    this.#idleNotices?.check();
   }
 
   /**
@@ -271,6 +283,7 @@ export class ServedCommitSession implements AssociationHandler {
     this.#state = 'down';
     this.#idleWatchdog.stop();
     this.#closeWatchdog?.stop();
+    this.#idleNotices?.stop();
     const messages = handedBack.filter(({ payloadProtocolId }) => payloadProtocolId !== PayloadProtocol.asap);
     this.#handler.onDown(this.#localEnd === 'failed' ? 'aborted' : reason, messages);
   }
@@ -298,6 +311,14 @@ export class ServedCommitSession implements AssociationHandler {
 
   #onHello(hello: SessionHello): void {
     this.#clientHello = hello;
+    if (hello.idleNotices === true)
+      this.#idleNotices = new IdleNotices(this.#options.host, {
+        isIdle: () => this.#state === 'open' && this.#handler.isIdle?.() === true,
+        send: () => {
+          this.#releaseCheckpoint();
+          this.#control.send(commitNoticeMessage({ type: 'idle' }));
+        },
+      });
     this.#greet();
     if (!isWantedElement(hello, this.#welcome)) {
       logWrongClient(this.#options.host, hello, this.#association.remote);

@@ -6,7 +6,7 @@ export const defaultMaxDeliveryAttempts = 5;
 export const firstSuspectLoss = 2;
 
 /** Work that servers have carried for this long since its last loss is not blamed for the next one. */
-const recoveryMs = 60_000;
+export const recoveryMs = 60_000;
 /** The longest pause doubles with each loss, from `min` to `max`. */
 const longestPauseMs = { min: 2_000, max: 8_000 };
 /** The most servers that a warning names. */

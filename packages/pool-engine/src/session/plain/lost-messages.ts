@@ -6,7 +6,7 @@ import type { QueueLimits, Unprocessed } from './sent-messages.ts';
 
 /** Why a session without commits has not delivered some of its messages. */
 export type LossCause =
-  /** `maxDeliveryAttempts` elements in a row have failed with them. */
+  /** Too many elements in a row have failed with them, or only the spared one was left. */
   | 'attempts'
   /** An element has left more messages unread than the session had kept. */
   | 'not-kept'

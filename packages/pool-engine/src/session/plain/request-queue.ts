@@ -1,18 +1,19 @@
 import type { Message } from '../../port/association.ts';
-import type { DeliveryAttempts } from './delivery-attempts.ts';
-import type { FailoverReason } from '../session-handler.ts';
 
 export interface SessionRequest {
   readonly message: Message;
   /**
    * Called once, unless the request is cancelled or the session ends first.
-   * @param reply undefined if `maxDeliveryAttempts` elements in a row have failed before they answered, or if the message
+   * @param reply undefined if too many elements in a row have failed before they answered, or if the message
    * cannot be sent and there is no `onSendError`
    */
   onReply(reply: Message | undefined): void;
   /** Called instead of `onReply` if the element's association cannot carry the message, for example because it lacks the stream. */
   onSendError?(thrown: unknown): void;
 }
+
+/** Gives up a request. After a 'timeout', the session backs off before it tries its next server. */
+export type Withdraw = (cause?: 'timeout') => void;
 
 /**
  * The requests of a session, the oldest first. A reply does not say which request it answers. So only the first request
@@ -22,12 +23,7 @@ export class RequestQueue {
   readonly #requests: SessionRequest[] = [];
   /** Every message that was ever a request. */
   readonly #messages = new WeakSet<Message>();
-  readonly #attempts: DeliveryAttempts;
   #firstIsSent = false;
-
-  constructor(attempts: DeliveryAttempts) {
-    this.#attempts = attempts;
-  }
 
   /** Whether the element has a request that it has not answered. */
   get awaitsReply(): boolean {
@@ -73,15 +69,16 @@ export class RequestQueue {
     return false;
   }
 
-  /**
-   * The session has left its element, so the request that was sent there must be sent again.
-   * @returns the request if it is given up instead, because too many elements in a row have failed with it
-   */
-  elementLeft(reason: FailoverReason): SessionRequest | undefined {
-    const [first] = this.#requests;
-    if (!this.#firstIsSent || first === undefined) return undefined;
-    if (this.#attempts.sort([first.message], reason).givenUp.length > 0) return this.finish();
+  /** The session has left its element. @returns the request that was sent there, which must be sent again */
+  rewind(): Message | undefined {
+    const sent = this.#firstIsSent ? this.#requests[0]?.message : undefined;
     this.#firstIsSent = false;
-    return undefined;
+    return sent;
+  }
+
+  /** Removes the oldest request if it is one of these messages. Call it only while none is sent. */
+  takeIfAmong(messages: ReadonlySet<Message>): SessionRequest | undefined {
+    const [first] = this.#requests;
+    return first !== undefined && messages.has(first.message) ? this.#requests.shift() : undefined;
   }
 }

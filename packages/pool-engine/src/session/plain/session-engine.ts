@@ -10,15 +10,17 @@ import type { CookieStore } from '../cookies/cookie-store.ts';
 import { misreadCookieText } from '../cookies/misread-cookie.ts';
 import { StateRefusals, stateRefusedText } from '../cookies/state-refusals.ts';
 import type { StateVerdict } from '../cookies/state-refusals.ts';
-import { DeliveryAttempts } from './delivery-attempts.ts';
+import { SessionQuarantine } from '../losses/session-quarantine.ts';
+import type { DepartureKind } from '../losses/session-quarantine.ts';
 import type { ElementConnection } from '../search/element-connection.ts';
 import type { ElementLink } from './element-link.ts';
 import { ElementSearch } from '../search/element-search.ts';
 import { LostMessages } from './lost-messages.ts';
 import type { LossCause } from './lost-messages.ts';
+import { MessageLosses } from './message-losses.ts';
 import { Outbox } from '../outbox.ts';
 import { RequestQueue } from './request-queue.ts';
-import type { SessionRequest } from './request-queue.ts';
+import type { SessionRequest, Withdraw } from './request-queue.ts';
 import type { Unprocessed } from './sent-messages.ts';
 import { SessionControl } from './session-control.ts';
 import type { Rejection } from './session-control.ts';
@@ -40,6 +42,8 @@ interface Departure {
   readonly report: boolean;
   readonly noticedAtMs: number;
   readonly rejection?: Rejection;
+  /** Whether a request has timed out. */
+  readonly isTimeout?: boolean;
 }
 
 const nothing: Unprocessed = { messages: [], lostCount: 0 };
@@ -56,10 +60,11 @@ export class SessionEngine {
   readonly #outbox: Outbox;
   readonly #lost: LostMessages;
   readonly #refusals: StateRefusals;
-  readonly #requests: RequestQueue;
+  readonly #requests = new RequestQueue();
   readonly #watchdog: SilenceWatchdog;
   readonly #control: SessionControl;
-  readonly #attempts: DeliveryAttempts;
+  readonly #quarantine: SessionQuarantine;
+  readonly #losses: MessageLosses;
   #phase: SessionState['phase'] = 'idle';
   #link: ElementLink | undefined;
   /** Tells the pool user that the connection of `#link` has ended. */
@@ -91,6 +96,7 @@ export class SessionEngine {
     this.#search = new ElementSearch(this.#options, {
       onFound: (connection) => this.#found(connection),
       onGivenUp: (reason) => this.#finish(this.isStateRefused ? 'state-refused' : reason),
+      spared: () => this.#quarantine.spared,
     });
     this.#outbox = new Outbox(maxQueuedMessages, maxQueuedBytes);
     this.#lost = new LostMessages(this.#options);
@@ -119,8 +125,14 @@ export class SessionEngine {
       },
       onFlood: () => this.#leave('misbehaved', false),
     });
-    this.#attempts = new DeliveryAttempts(this.#options.maxDeliveryAttempts);
-    this.#requests = new RequestQueue(this.#attempts);
+    this.#quarantine = new SessionQuarantine(this.#options, this.#search, {
+      hasServer: () => this.#link !== undefined,
+      onNoOtherServer: () => {
+        this.#giveUpSuspects();
+        if (this.#phase === 'connecting') this.#quarantine.release();
+      },
+    });
+    this.#losses = new MessageLosses(this.#quarantine);
   }
 
   get paths(): readonly NetworkPath[] {
@@ -141,6 +153,16 @@ export class SessionEngine {
   get stateProblem(): string | undefined {
     if (this.#wasStateMisread) return misreadCookieText;
     return this.isStateRefused ? stateRefusedText : undefined;
+  }
+
+  /** Why the session is without an element, if that is because of its losses. */
+  get lossProblem(): string | undefined {
+    return this.#quarantine.problem;
+  }
+
+  /** When a request's default timeout has last started again, after a pause. -Infinity before that. */
+  get timeoutRenewedAtMs(): number {
+    return this.#quarantine.pausedAtMs;
   }
 
   /** Why `onClosed` has reported undelivered messages. */
@@ -199,12 +221,14 @@ export class SessionEngine {
    * because its late reply could be taken for that of the next request.
    * @throws TransportError as `send`
    */
-  request(request: SessionRequest): () => void {
+  request(request: SessionRequest): Withdraw {
     this.#check(request.message);
     this.#requests.push(request);
     if (this.#phase === 'open' && this.#link !== undefined) this.#flush(this.#link);
-    return () => {
-      if (this.#requests.cancel(request)) this.failover();
+    return (cause) => {
+      const wasLastSuspect = this.#losses.onSettled(request.message);
+      if (this.#requests.cancel(request)) this.#leave('requested', false, cause === 'timeout');
+      else if (wasLastSuspect && this.#phase === 'connecting') this.#quarantine.release();
     };
   }
 
@@ -322,6 +346,7 @@ export class SessionEngine {
     this.#counts.messagesReceived++;
     this.#counts.bytesReceived += message.data.length;
     this.#search.succeeded();
+    this.#quarantine.onAnswered();
     const request = this.#requests.finish();
     if (request === undefined) {
       this.#handler.onMessage(message);
@@ -393,20 +418,20 @@ export class SessionEngine {
     this.#leave(announcedEnd ?? 'silent', announcedEnd === undefined);
   }
 
-  #leave(reason: FailoverReason, report: boolean): void {
+  #leave(reason: FailoverReason, report: boolean, isTimeout = false): void {
     const link = this.#link;
     if (this.#phase !== 'open' || link === undefined) return;
     this.#phase = 'connecting';
     this.#watchdog.stop();
-    this.#abortLink(link, reason, report && link.messagesSent > 0);
+    this.#abortLink(link, reason, report && link.messagesSent > 0, isTimeout);
   }
 
   /**
    * Aborts the association, as RSPLIB does. The failover continues when the association is down and has returned the
    * undelivered messages.
    */
-  #abortLink(link: ElementLink, reason: FailoverReason, report: boolean): void {
-    this.#departure ??= { reason, report, noticedAtMs: this.#options.host.nowMs() };
+  #abortLink(link: ElementLink, reason: FailoverReason, report: boolean, isTimeout = false): void {
+    this.#departure ??= { reason, report, isTimeout, noticedAtMs: this.#options.host.nowMs() };
     link.connection.association.abort();
   }
 
@@ -428,12 +453,13 @@ export class SessionEngine {
     this.#phase = 'connecting';
     // No element of this pool has seen the messages that went to another pool.
     const resends = resend || rejection === 'wrong-pool';
-    const { again, givenUp } = this.#attempts.sort(
-      resends ? messages : [],
-      link.hasReadMessages ? 'closed' : reason,
-    );
+    const again = resends ? messages : [];
+    const request = this.#requests.rewind();
+    const repeated = [...(link.hasReadMessages ? [] : again), ...(request === undefined ? [] : [request])];
+    const hasThrown = link.announcedEnd === 'aborted';
+    this.#losses.onElementLeft({ elementId: from.elementId, reason, hasThrown }, repeated);
     this.#outbox.prepend(again);
-    this.#lost.add(givenUp, 'attempts');
+    const givenUp = this.#quarantine.isExhausted ? this.#giveUpSuspects() : [];
     this.#lost.warnOfCount(lostCount);
     // Without `resend`, the application takes care of what the event reports.
     if (resend) this.#lost.addCount(lostCount);
@@ -445,12 +471,24 @@ export class SessionEngine {
       elementId: from.elementId,
       reason,
       undelivered: undelivered.length,
-      resent: again.length,
+      resent: again.length - givenUp.length,
     });
-    if (givenUp.length > 0) host.log('warn', 'messages not sent again', { messages: givenUp.length });
-    this.#requests.elementLeft(reason)?.onReply(undefined);
     this.#handler.onFailover(event);
-    if (this.state.phase === 'connecting') this.#search.start();
+    const repeatsWork = resend || request !== undefined;
+    if (this.state.phase === 'connecting') this.#quarantine.searchAfter(kindOf(departure, repeatsWork));
+  }
+
+  /** The session itself continues. @returns the messages of `send` among them */
+  #giveUpSuspects(): readonly Message[] {
+    const suspects = this.#losses.giveUp();
+    const queued = this.#outbox.takeAll();
+    const givenUp = queued.filter((message) => suspects.has(message));
+    this.#outbox.prepend(queued.filter((message) => !suspects.has(message)));
+    this.#lost.add(givenUp, 'attempts');
+    if (givenUp.length > 0)
+      this.#options.host.log('warn', 'messages not sent again', { messages: givenUp.length });
+    this.#requests.takeIfAmong(suspects)?.onReply(undefined);
+    return givenUp;
   }
 
   #transmit(link: ElementLink, message: Message): boolean {
@@ -510,6 +548,7 @@ export class SessionEngine {
     if (this.#phase === 'closing') return;
     this.#phase = 'closing';
     this.#search.stop();
+    this.#quarantine.stop();
     // If an association is being aborted, the session ends when it is down and has returned the undelivered messages.
     if (this.#link === undefined) this.#options.host.setTimer(0, () => this.#finish(this.#end));
   }
@@ -517,6 +556,7 @@ export class SessionEngine {
   #finish(code: SessionEnd, unprocessed = nothing, cause: LossCause = 'no-element'): void {
     this.#phase = 'closed';
     this.#search.end();
+    this.#quarantine.stop();
     this.#refusals.stop();
     this.#closeWatchdog?.stop();
     this.#closeRetryTimer?.cancel();
@@ -534,6 +574,12 @@ export class SessionEngine {
       ...(lostCount > 0 && { lostCount }),
     });
   }
+}
+
+/** @param repeatsWork false if the application repeats its work itself, at its own pace */
+function kindOf({ reason, isTimeout = false }: Departure, repeatsWork: boolean): DepartureKind {
+  if (reason === 'rejected') return 'not-taken';
+  return isTimeout || (reason === 'silent' && repeatsWork) ? 'timeout' : 'other';
 }
 
 function verdictOf({ rejection }: Departure): StateVerdict {

@@ -17,6 +17,8 @@ import type { FailoverReason } from '../session-handler.ts';
 const backupLeadMs = 2_000;
 /** The time between two backups, as for the addresses of a host in RFC 8305 section 5. */
 const backupIntervalMs = 250;
+/** The longest pause between rounds while an element is spared. The time for finding another one is short, so none may be missed. */
+const maxSparingDelayMs = 1_000;
 
 /** All times in milliseconds. */
 export interface ElementSearchOptions {
@@ -41,6 +43,8 @@ export interface ElementSearchOwner {
   onFound(connection: ElementConnection): void;
   /** The deadline has passed, or all elements of the pool are incompatible. */
   onGivenUp(reason: SelectionFailure): void;
+  /** An element that the search must not select, even if there is no other. */
+  spared?(): number | undefined;
 }
 
 /**
@@ -98,20 +102,18 @@ export class ElementSearch {
 
   /** Starts, or continues after an element has turned out to be useless. */
   start(): void {
-    const { host, deadlineMs } = this.#options;
-    if (this.#beganAtMs === undefined) {
-      this.#beganAtMs = host.nowMs();
-      this.#forgetOldFailures();
-    }
-    const elapsedMs = host.nowMs() - this.#beganAtMs;
-    if (deadlineMs !== Infinity)
-      this.#deadlineTimer = host.setTimer(Math.max(0, deadlineMs - elapsedMs), () => this.#deadlinePassed());
+    const elapsedMs = this.#startDeadline();
     const limitMs = this.#timeLimitMs;
     if (limitMs !== Infinity) {
       const backupsAfterMs = Math.max(limitMs - backupLeadMs, limitMs / 2);
       this.#tryBackupIn(Math.max(backupIntervalMs, backupsAfterMs - elapsedMs));
     }
     this.#next(0); // the first selection is never paced, since `unknown-pool` can end the session
+  }
+
+  /** Selects nothing until the next start, but counts that time towards the deadline. */
+  pause(): void {
+    this.#startDeadline();
   }
 
   /** Stops. No callbacks follow until the next start. */
@@ -192,6 +194,26 @@ export class ElementSearch {
     return hasTriedAll && tried.every((elementId) => this.#incompatible.has(elementId));
   }
 
+  /** @returns how long the search has lasted */
+  #startDeadline(): number {
+    const { host, deadlineMs } = this.#options;
+    if (this.#beganAtMs === undefined) {
+      this.#beganAtMs = host.nowMs();
+      this.#forgetOldFailures();
+    }
+    const elapsedMs = host.nowMs() - this.#beganAtMs;
+    this.#deadlineTimer?.cancel();
+    if (deadlineMs !== Infinity)
+      this.#deadlineTimer = host.setTimer(Math.max(0, deadlineMs - elapsedMs), () => this.#deadlinePassed());
+    return elapsedMs;
+  }
+
+  #excluded(others: readonly number[] = []): ReadonlySet<number> {
+    const excluded = new Set([...this.#avoided.keys(), ...others]);
+    const spared = this.#owner.spared?.();
+    return spared === undefined ? excluded : excluded.add(spared);
+  }
+
   #deadlinePassed(): void {
     if (this.useBackup()) return;
     this.stop();
@@ -199,7 +221,7 @@ export class ElementSearch {
   }
 
   #next(timeLimitMs = this.#timeLimitMs): void {
-    const exclude: ReadonlySet<number> = new Set(this.#avoided.keys());
+    const exclude = this.#excluded();
     const onEmptyPool = (reason: SelectionFailure): void => void (this.#lastFailure = reason);
     this.#select({ exclude, onEmptyPool, timeLimitMs }, (selection) => this.#selected(selection, exclude));
   }
@@ -221,7 +243,7 @@ export class ElementSearch {
   }
 
   #tryBackup(): void {
-    const exclude = new Set([...this.#avoided.keys(), ...this.#attempts.elementIds]);
+    const exclude = this.#excluded(this.#attempts.elementIds);
     this.#select({ exclude, isBackup: true, timeLimitMs: this.#timeLimitMs }, (selection) => {
       if (!selection.ok || exclude.has(selection.element.elementId)) return;
       const { elementId, userTransport: transport } = selection.element;
@@ -262,7 +284,11 @@ export class ElementSearch {
       return;
     }
     const { host, retryDelayMs } = this.#options;
-    const delayMs = withJitterMs(backOffMs(retryDelayMs, this.#roundsWithoutSuccess++), host);
+    const limitMs = this.#owner.spared?.() === undefined ? Infinity : maxSparingDelayMs;
+    const delayMs = withJitterMs(
+      Math.min(limitMs, backOffMs(retryDelayMs, this.#roundsWithoutSuccess++)),
+      host,
+    );
     host.log('info', 'no element to connect to, waiting', { reason: this.#lastFailure, delayMs });
     this.#retryTimer = host.setTimer(delayMs, () => {
       this.#avoided.clear();

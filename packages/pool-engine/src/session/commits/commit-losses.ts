@@ -1,0 +1,166 @@
+import type { Host } from '../../port/host.ts';
+import { recoveryMs } from '../losses/server-losses.ts';
+import type { SessionQuarantine } from '../losses/session-quarantine.ts';
+import type { CommitLog } from './commit-log.ts';
+
+/**
+ * A crash takes the server's last commits and checkpoints with it, but only those of some milliseconds, since a server lets its event loop
+ * run between messages. So what the next server records after this time is new, and no replay of the way to that crash.
+ */
+const replayMs = 1_000;
+
+/** What `serve` does, as far as the client knows. */
+type Activity =
+  /** It was given neither a state nor a message, and has sent nothing. */
+  | 'new'
+  /** It restores the state, or continues after a commit, perhaps with a long job. */
+  | 'busy'
+  /** It waits for the next message. */
+  | 'idle'
+  /** It has sent a message although it waits, as a subscription does. */
+  | 'sending';
+
+/** The session's time at one server, from when that server was given the state. */
+interface Visit {
+  readonly elementId: number;
+  readonly beganAtMs: number;
+  /** False for a server of 0.8.0. Only messages and exceptions count there, since a job cannot be told from an idle session. */
+  readonly reportsIdle: boolean;
+  activity: Activity;
+  wasIdle: boolean;
+  /** Whether the server's commits show that it is past the work of the earlier losses. */
+  hasMovedOn: boolean;
+  /** 'lasting' once the state or the log has advanced after {@link replayMs}. */
+  progress: 'none' | 'early' | 'lasting';
+}
+
+/** How a visit has ended. */
+export interface VisitEnd {
+  /** Undefined if the server has not failed. */
+  readonly failure: 'crash' | 'exception' | undefined;
+  /** Whether the application has declared that the server owes it a message. */
+  readonly awaitsReply: boolean;
+  /** For how long the client had heard nothing. */
+  readonly silentMs: number;
+}
+
+/**
+ * Decides which failures of servers count against a session with commits, and when its count starts again.
+ *
+ * A server has work of the session while a message is uncommitted, and also while `serve` restores the state or runs a job. The count
+ * starts again when a server is past that work: it waits for the next message, or commits one that the lost servers did not have. The
+ * commit of the suspected message is not enough, because that message may start the job that crashes.
+ */
+export class CommitLosses {
+  readonly #host: Host;
+  readonly #log: CommitLog;
+  readonly #quarantine: SessionQuarantine;
+  #visit: Visit | undefined;
+  /** How many of the oldest uncommitted messages may have caused the last loss. */
+  #suspectCount = 0;
+  #committedCount = 0;
+  /** Whether a server has ever sent a message outside a commit. */
+  #hasReceived = false;
+  /** The last checkpoint of a job that runs beside a waiting loop. Such a session is not idle, whatever its next server says. */
+  #backgroundJobAtMs = -Infinity;
+
+  constructor(host: Host, log: CommitLog, quarantine: SessionQuarantine) {
+    this.#host = host;
+    this.#log = log;
+    this.#quarantine = quarantine;
+  }
+
+  /** A server has answered the Hello, and was sent the state if there is one. */
+  onVisit(elementId: number, { hasState, reportsIdle }: { hasState: boolean; reportsIdle: boolean }): void {
+    this.#suspectCount = Math.min(this.#suspectCount, this.#log.length); // requests may have been withdrawn
+    this.#visit = {
+      elementId,
+      beganAtMs: this.#host.nowMs(),
+      reportsIdle,
+      activity: hasState ? 'busy' : 'new',
+      wasIdle: false,
+      hasMovedOn: false,
+      progress: 'none',
+    };
+  }
+
+  onCommit(count: number): void {
+    const visit = this.#visit;
+    if (visit === undefined) return;
+    this.onProgress();
+    const leftCount = Math.max(0, this.#suspectCount - count);
+    const isInBacklog = leftCount > 0 && visit.progress === 'lasting';
+    const isDoneAtOldServer = leftCount === 0 && !visit.reportsIdle;
+    visit.hasMovedOn ||= this.#suspectCount === 0 || isInBacklog || isDoneAtOldServer;
+    visit.activity = 'busy';
+    this.#suspectCount = leftCount;
+    this.#committedCount += count;
+    this.#quarantine.onAnswered();
+  }
+
+  onCheckpoint(): void {
+    this.onProgress();
+    const visit = this.#visit;
+    if (visit?.activity === 'new') visit.activity = 'busy';
+    else if (visit?.activity !== 'busy') this.#backgroundJobAtMs = this.#host.nowMs();
+  }
+
+  /** The state has changed, or messages have left the log. */
+  onProgress(): void {
+    const visit = this.#visit;
+    if (visit === undefined || visit.progress === 'lasting') return;
+    visit.progress = this.#host.nowMs() - visit.beganAtMs >= replayMs ? 'lasting' : 'early';
+  }
+
+  /** A message that belongs to no commit. */
+  onMessage(): void {
+    this.#hasReceived = true;
+    const visit = this.#visit;
+    if (visit?.activity === 'new') visit.activity = 'busy';
+    else if (visit?.activity === 'idle' && this.#log.sentCount === 0) visit.activity = 'sending';
+  }
+
+  onIdle(): void {
+    if (this.#visit === undefined || this.#log.length > 0) return; // the notice has crossed a message
+    this.#visit.activity = 'idle';
+    this.#visit.wasIdle = true;
+  }
+
+  /** Call it before the log is rewound. @returns whether the end counts as a loss */
+  onVisitEnded(end: VisitEnd): boolean {
+    const visit = this.#visit;
+    this.#visit = undefined;
+    if (visit === undefined) return false;
+    const { sentCount } = this.#log;
+    const hasJob = this.#host.nowMs() - this.#backgroundJobAtMs < recoveryMs;
+    const mayBeIdle = !hasJob && !end.awaitsReply && end.failure !== 'exception';
+    const isIdle = mayBeIdle && (visit.activity === 'idle' || visit.activity === 'new');
+    const hasWork = sentCount > 0 || end.failure === 'exception' || (visit.reportsIdle && !isIdle);
+    const hasRested = mayBeIdle && visit.wasIdle && visit.activity !== 'sending';
+    if (hasRested || (visit.hasMovedOn && !hasJob)) this.#quarantine.startAgain();
+    else if (this.#suspectCount === 0) this.#noteService(visit, end);
+    if (end.failure === undefined || !hasWork) return false;
+
+    // A minute of service excuses a job or a stream, but not the message that has just arrived.
+    if (sentCount > 0 && this.#quarantine.lossCount === 0) this.#quarantine.startAgain();
+    const crash = visit.progress === 'lasting' ? 'crash-after-progress' : 'crash';
+    const kind = end.failure === 'exception' ? 'exception' : crash;
+    this.#quarantine.onLoss({ elementId: visit.elementId, kind, work: this.#workText });
+    // All commits arrive before the report of an exception, so any further commit is progress.
+    this.#suspectCount = end.failure === 'exception' ? 0 : sentCount;
+    return true;
+  }
+
+  get #workText(): string {
+    const { oldest, sentCount } = this.#log;
+    if (oldest === undefined || sentCount === 0) return "the session's job, stream or state";
+    const message = `message ${this.#committedCount + 1} of the session (${oldest.data.length} bytes)`;
+    return sentCount === 1 ? message : `${message} or one of the ${sentCount - 1} after it`;
+  }
+
+  #noteService(visit: Visit, { silentMs }: VisitEnd): void {
+    const isStream = this.#hasReceived || this.#committedCount + this.#log.length === 0;
+    const hasServed = visit.progress !== 'none' || visit.wasIdle || isStream;
+    if (hasServed) this.#quarantine.onCarried(Math.max(0, this.#host.nowMs() - visit.beganAtMs - silentMs));
+  }
+}

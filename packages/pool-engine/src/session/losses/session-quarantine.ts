@@ -1,0 +1,206 @@
+import { poolHandleText } from '@rserpool/wire';
+import type { Timer } from '../../port/host.ts';
+import { backOffMs, withJitterMs } from '../../timer/back-off.ts';
+import type { ElementSearch } from '../search/element-search.ts';
+import type { SessionEngineOptions } from '../session-options.ts';
+import { Quarantine, otherServerTimeoutMs } from './quarantine.ts';
+import { ServerLosses } from './server-losses.ts';
+
+/** The back-off after timeouts stays below this, so that sessions return soon after an overload. */
+const maxBackOffMs = 2_000;
+
+/** A server has failed while it had work of the session. */
+export interface SessionLoss {
+  readonly elementId: number;
+  /**
+   * 'crash' also stands for silence and for a lost connection. After an 'exception', the server is still running. After a
+   * 'crash-after-progress', the next server does not repeat what this one began with.
+   */
+  readonly kind: 'crash' | 'crash-after-progress' | 'exception';
+  /** Names the work for the log, without its content: `message 3 (120 bytes)` */
+  readonly work: string;
+}
+
+/** How a session has left its last server. */
+export type DepartureKind =
+  /** The server has not taken the session. */
+  | 'not-taken'
+  /** The client has stopped waiting for the server, which may still be working. */
+  | 'timeout'
+  | 'other';
+
+export interface SessionQuarantineOwner {
+  hasServer(): boolean;
+  /** Only the spared server is left, so the work is given up. */
+  onNoOtherServer(): void;
+}
+
+/** The wait for a server other than the spared one. Servers that do not take the session do not prolong it. */
+interface Hold {
+  readonly timer: Timer;
+  phase: 'pausing' | 'searching' | 'overdue';
+}
+
+/**
+ * Decides when a message session looks for its next server, and which one it leaves out. It applies the rule for poison to the losses that
+ * its owner reports, and backs off after timeouts, since each failover adds work to a pool that may be overloaded.
+ */
+export class SessionQuarantine {
+  readonly #options: Required<SessionEngineOptions>;
+  readonly #search: ElementSearch;
+  readonly #owner: SessionQuarantineOwner;
+  #losses = new ServerLosses();
+  #quarantine: Quarantine;
+  #hold: Hold | undefined;
+  #pauseEndedAtMs = -Infinity;
+  #work = '';
+  #timeoutsInARow = 0;
+  #searchTimer: Timer | undefined;
+
+  constructor(options: Required<SessionEngineOptions>, search: ElementSearch, owner: SessionQuarantineOwner) {
+    this.#options = options;
+    this.#search = search;
+    this.#owner = owner;
+    this.#quarantine = new Quarantine(options, this.#losses);
+  }
+
+  /** The losses in a row. */
+  get lossCount(): number {
+    return this.#losses.recent;
+  }
+
+  get isExhausted(): boolean {
+    return this.#losses.recent >= this.#options.maxDeliveryAttempts;
+  }
+
+  get spared(): number | undefined {
+    return this.#quarantine.spared;
+  }
+
+  /** The last moment of a pause after a loss; -Infinity if there was none. Default timeouts start again then. */
+  get pausedAtMs(): number {
+    return this.#hold?.phase === 'pausing' ? this.#options.host.nowMs() : this.#pauseEndedAtMs;
+  }
+
+  /** Why the session is without a server, if that is because of its losses. */
+  get problem(): string | undefined {
+    if (this.#hold === undefined || this.#owner.hasServer()) return undefined;
+    const failures = `${this.#work} has failed at ${this.lossCount} servers in a row`;
+    if (this.#hold.phase === 'pausing') return `${failures}, so the session pauses`;
+    if (this.spared === undefined) return undefined;
+    return `${failures}, so the session stays off server ${this.spared}, and waits ${otherServerTimeoutMs} ms for another one`;
+  }
+
+  /** The work that was lost is done or gone, so the next loss is a first one. */
+  startAgain(): void {
+    this.#endHold();
+    if (this.#losses.total === 0) return;
+    this.#losses = new ServerLosses();
+    this.#quarantine = new Quarantine(this.#options, this.#losses);
+  }
+
+  /** See {@link ServerLosses.onCarried}. */
+  onCarried(durationMs: number): void {
+    this.#losses.onCarried(durationMs);
+  }
+
+  /** A server has answered in time, so the back-off starts again. */
+  onAnswered(): void {
+    this.#timeoutsInARow = 0;
+  }
+
+  onLoss({ elementId, kind, work }: SessionLoss): void {
+    this.#endHold();
+    this.#work = work;
+    this.#losses.onLoss(String(elementId));
+    // Work that still advances is bounded by the count alone. Otherwise it would end when two of three servers are killed in turn.
+    const sparesNobody = kind === 'crash-after-progress' && this.#losses.isSuspect;
+    if (sparesNobody) this.#quarantine = new Quarantine(this.#options, this.#losses);
+    this.#quarantine.onLoss(sparesNobody || kind === 'exception' ? undefined : elementId);
+    if (!this.#losses.deservesWarning(this.#options.maxDeliveryAttempts)) return;
+    this.#warn(
+      'servers lost during session',
+      `${this.#failuresText}. It, or other work at those servers, may crash or block them, or make 'serve' throw. Check their logs`,
+    );
+  }
+
+  /** Logs that the work is given up. @returns why, for errors */
+  giveUp(): string {
+    const reason = this.isExhausted
+      ? `${this.#failuresText} (maxDeliveryAttempts)`
+      : `${this.#failuresText}. Server ${this.spared} is spared, and no other has taken it within ${otherServerTimeoutMs} ms`;
+    this.#warn('session gave up', reason);
+    this.startAgain();
+    return reason;
+  }
+
+  /** Starts the search for the next server, now or after a pause. */
+  searchAfter(departure: DepartureKind): void {
+    this.#searchTimer?.cancel();
+    if (departure === 'timeout') this.#timeoutsInARow++;
+    if (departure !== 'not-taken' || !this.#losses.isSuspect) this.#endHold();
+    if (this.#hold?.phase === 'overdue') this.#owner.onNoOtherServer();
+    else if (this.#losses.isSuspect && this.#hold === undefined) this.#beginHold();
+    else if (departure === 'timeout') this.#backOff();
+    else this.#search.start();
+  }
+
+  /** The work is gone while the session waits, so it may go to any server at once. */
+  release(): void {
+    this.startAgain();
+    if (this.#owner.hasServer()) return;
+    this.#search.stop();
+    this.#searchIn(0);
+  }
+
+  /** No callback follows. */
+  stop(): void {
+    this.#endHold();
+    this.#searchTimer?.cancel();
+  }
+
+  get #failuresText(): string {
+    const { recent, servers } = this.#losses;
+    const count = recent === 1 ? '1 server' : `${recent} servers in a row`;
+    return `${this.#work} has failed at ${count} (${servers.join(', ')})`;
+  }
+
+  #beginHold(): void {
+    this.#search.pause();
+    const timer = this.#quarantine.hold({
+      onPauseEnded: () => {
+        hold.phase = 'searching';
+        this.#pauseEndedAtMs = this.#options.host.nowMs();
+        this.#search.start();
+      },
+      onNoOtherServer: () => {
+        hold.phase = 'overdue';
+        if (!this.#owner.hasServer()) this.#owner.onNoOtherServer();
+      },
+    });
+    const hold: Hold = { timer, phase: 'pausing' };
+    this.#hold = hold;
+  }
+
+  #endHold(): void {
+    this.#hold?.timer.cancel();
+    this.#hold = undefined;
+  }
+
+  #backOff(): void {
+    const { host, retryDelayMs } = this.#options;
+    const delayMs = Math.min(maxBackOffMs, backOffMs(retryDelayMs, this.#timeoutsInARow - 1));
+    this.#searchIn(withJitterMs(delayMs, host));
+  }
+
+  #searchIn(delayMs: number): void {
+    this.#search.pause();
+    this.#searchTimer?.cancel();
+    this.#searchTimer = this.#options.host.setTimer(delayMs, () => this.#search.start());
+  }
+
+  #warn(event: string, text: string): void {
+    const { host, poolHandle } = this.#options;
+    host.log('warn', event, { text, for: `pool '${poolHandleText(poolHandle)}'` });
+  }
+}
