@@ -22,7 +22,7 @@ export interface Figures {
   readonly medianMs: number;
   readonly p99Ms: number;
   /** Calls whose work has begun, and that did not succeed in time. */
-  readonly inVain: number;
+  readonly inVain: number | undefined;
   /** Calls that failed with some of their steps run, but not all. */
   readonly halfDone: number | undefined;
   /** From the end of the overload until the time after which 99 % of the calls succeed. Infinity if that was not seen. */
@@ -54,12 +54,12 @@ function countsOf<Key>(keys: readonly Key[]): Map<Key, number> {
   return counts;
 }
 
-/** @param runs the number of a call, for each time that a server has begun its work */
+/** @param runs the number of a call, for each time that a server has begun its work; undefined if the servers did not tell */
 export function figuresOf(
   row: Row,
   schedule: Schedule,
   outcomes: readonly Outcome[],
-  runs: readonly number[],
+  runs: readonly number[] | undefined,
 ): Figures {
   const { overloadStartMs, overloadEndMs } = schedule;
   const isInOverload = (atMs: number): boolean => atMs >= overloadStartMs && atMs < overloadEndMs;
@@ -72,7 +72,7 @@ export function figuresOf(
   );
   const possible =
     (capacities[row.kind] * row.serverPorts.length * (overloadEndMs - overloadStartMs)) / 1_000;
-  const runsInVain = [...countsOf(runs)].filter(([id]) => outcomes[id]?.code !== 'ok');
+  const runsInVain = [...countsOf(runs ?? [])].filter(([id]) => outcomes[id]?.code !== 'ok');
   const halfDone = runsInVain.filter(
     ([id, steps]) => steps < stepsPerCall && outcomes[id]?.code !== 'unanswered',
   );
@@ -83,8 +83,8 @@ export function figuresOf(
     failures: Object.fromEntries(countsOf(during.filter((each) => !isGood(each)).map(({ code }) => code))),
     medianMs: quantileOf(timesMs, 0.5),
     p99Ms: quantileOf(timesMs, 0.99),
-    inVain: runsInVain.length,
-    halfDone: row.kind === 'steps' ? halfDone.length : undefined,
+    inVain: runs && runsInVain.length,
+    halfDone: runs && row.kind === 'steps' ? halfDone.length : undefined,
     recoveryMs: recoveryMsOf(outcomes, schedule),
   };
 }

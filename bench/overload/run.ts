@@ -14,6 +14,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { freePorts } from '@rserpool/testkit';
@@ -112,10 +113,11 @@ async function startRow(system: SystemName, kind: Kind): Promise<() => Promise<R
   const client = await start('client');
   return async () => {
     const { outcomes, falseFailovers } = await client.ask<ClientReport>(loadOf(kind));
-    client.kill();
-    const runs = await Promise.all(servers.map((server) => server.ask<number[]>('runs')));
-    await Promise.all(servers.map((server) => server.stop()));
-    return { row, falseFailovers, ...figuresOf(row, schedule, outcomes, runs.flat()) };
+    // A server whose event loop has a backlog may need minutes to answer.
+    const asked = Promise.all(servers.map((server) => server.ask<number[]>('runs')));
+    const runs = await Promise.race([asked, sleep(2_000, undefined)]);
+    for (const party of [...servers, client]) party.kill();
+    return { row, falseFailovers, ...figuresOf(row, schedule, outcomes, runs?.flat()) };
   };
 }
 
