@@ -13,7 +13,8 @@ export const huntOptions = {
 
 /** What a worker is asked to run. */
 export interface SeedTask {
-  readonly worlds: 'mixed' | 'partitions' | 'sctp' | 'calls' | 'commits' | 'steps' | 'protection';
+  readonly worlds:
+    'mixed' | 'partitions' | 'sctp' | 'calls' | 'commits' | 'steps' | 'protection' | 'overload';
   readonly seed: number;
   /** Mixed worlds: minutes with faults; calls, commits and steps: seconds; SCTP: a factor. */
   readonly length: number;
@@ -35,6 +36,8 @@ export interface SeedFailure {
 
 export interface SeedRun<R> {
   readonly worlds: SeedTask['worlds'];
+  /** A module that each worker loads before any other. */
+  readonly preload?: URL;
   readonly workers: number;
   readonly length: number;
   /** Continue after a failure. */
@@ -57,6 +60,7 @@ const progressEvery = 100;
 export async function runSeeds<R>(seeds: readonly number[], run: SeedRun<R>): Promise<SeedFailure[]> {
   const { worlds, all, limitMs = Infinity, length } = run;
   const program = new URL('seed-worker.ts', import.meta.url);
+  const preload = run.preload === undefined ? [] : [`--import=${run.preload.href}`];
   const startedMs = performance.now();
   let next = 0;
   let done = 0;
@@ -65,7 +69,11 @@ export async function runSeeds<R>(seeds: readonly number[], run: SeedRun<R>): Pr
     (all || failures.length === 0) && performance.now() - startedMs < limitMs ? seeds[next++] : undefined;
   const work = async (): Promise<void> => {
     // A world makes some 80 MB, most of it short-lived.
-    const worker = new WorkerProcess<SeedTask, SeedOutcome<R>>(program, '--max-semi-space-size=64');
+    const worker = new WorkerProcess<SeedTask, SeedOutcome<R>>(
+      program,
+      '--max-semi-space-size=64',
+      ...preload,
+    );
     for (let seed = nextSeed(); seed !== undefined; seed = nextSeed()) {
       const outcome = await worker.ask({ worlds, seed, length, twice: seed % twiceEvery === 0 });
       if (outcome.ok) run.onResult(outcome.result);
