@@ -27,6 +27,10 @@ export function timeoutMsBeside(signal: AbortSignal | undefined): number {
 }
 const defaultExplainAfterMs = 1_500;
 
+/** The longest wait for something that is there, but busy. */
+const busyTimeoutMs = 60_000;
+const busyReviewMs = 500;
+
 /** Why a wait takes so long. */
 export interface Obstacle {
   readonly code: ErrorCode;
@@ -75,6 +79,8 @@ export interface Wait {
   readonly progressAtMs?: (() => number) | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly obstacle: () => Obstacle;
+  /** While this says that the other side is only busy, the wait goes on beyond `timeoutMs`, for up to {@link busyTimeoutMs} in all. */
+  readonly isBusy?: (() => boolean) | undefined;
   /** Called when the time is over. If it makes the promise settle at once, that counts. */
   readonly lastChance?: () => void;
   /** Called at the moment of the timeout or abort, before anything else can settle the promise. */
@@ -98,9 +104,25 @@ export async function waitFor<T>(host: Host, promise: Promise<T>, wait: Wait): P
     const { event, text } = obstacle();
     host.log('warn', event, { text: `${text}; still trying`, for: what });
   };
+  const startMs = host.nowMs();
+  let isExtended = false;
+  /** @returns the time for which the wait goes on, since the other side is busy */
+  const extend = (): number => {
+    if (wait.isBusy?.() !== true) return 0;
+    if (!isExtended) {
+      const { event, text } = obstacle();
+      host.log('warn', event, {
+        text: `${text}; still trying, for up to ${busyTimeoutMs} ms in all`,
+        for: what,
+      });
+    }
+    isExtended = true;
+    return Math.min(busyReviewMs, startMs + busyTimeoutMs - host.nowMs());
+  };
   const giveUp = (): void => {
     const { text, ...others } = obstacle();
-    const waited = wait.progressAtMs === undefined ? `${timeoutMs} ms` : `${timeoutMs} ms without progress`;
+    const waitedMs = isExtended ? Math.min(busyTimeoutMs, Math.round(host.nowMs() - startMs)) : timeoutMs;
+    const waited = wait.progressAtMs === undefined ? `${waitedMs} ms` : `${waitedMs} ms without progress`;
     fail(obstacleError(what, { ...others, text: `${text}; gave up after ${waited}` }));
   };
   let isWaiting = true;
@@ -110,7 +132,8 @@ export async function waitFor<T>(host: Host, promise: Promise<T>, wait: Wait): P
       // While the event loop was blocked an answer may have arrived: it is read first.
       setImmediate(() => {
         const leftMs = (wait.progressAtMs?.() ?? -Infinity) + timeoutMs - host.nowMs();
-        if (isWaiting && leftMs > 0) timeoutTimer = giveUpAfter(leftMs);
+        const nextMs = isWaiting && leftMs <= 0 ? extend() : leftMs;
+        if (isWaiting && nextMs > 0) timeoutTimer = giveUpAfter(nextMs);
         else giveUp();
       });
     });

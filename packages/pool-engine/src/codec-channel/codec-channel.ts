@@ -61,6 +61,10 @@ class CodecChannel<M> implements Channel<M>, AssociationHandler {
     return this.#bound.wasRefused === true;
   }
 
+  get isConnected(): boolean {
+    return this.#bound.isConnected === true;
+  }
+
   get identity(): string | undefined {
     return this.#bound.identity;
   }

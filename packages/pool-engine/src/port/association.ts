@@ -67,6 +67,8 @@ export interface Association {
    * transport can tell.
    */
   readonly wasRefused?: boolean;
+  /** True once the peer's machine has accepted the connection, which for TCP is before the peer's process has noticed it. */
+  readonly isConnected?: boolean;
   /** True if it was lost because the peer's machine ended it, as for a killed process, and not by a timeout. Known once it is down. */
   readonly wasReset?: boolean;
   /** The name that the peer has proved by TLS: that in its certificate, or of the pre-shared key. Known once it is up. */

@@ -22,6 +22,8 @@ export interface Channel<Outgoing> {
   readonly unconfirmedAddresses?: readonly IpAddress[];
   /** See {@link Association.wasRefused}. */
   readonly wasRefused?: boolean;
+  /** See {@link Association.isConnected}. */
+  readonly isConnected?: boolean;
   /** See {@link Association.identity}. */
   readonly identity?: string | undefined;
   /** See {@link Association.names}. */

@@ -12,6 +12,9 @@ type Connector = ChannelConnector<AsapMessage, AsapMessage>;
 /** If a registrar has not answered after this time, probe whether something listens there with the other protocol. */
 const otherProtocolAfterMs = 500;
 
+/** A registrar counts as busy if it has accepted a connection, but has not greeted after this time. */
+const busyAfterMs = 1_000;
+
 const maxDeniedPools = 1_024;
 
 const plainStartAdvice = "'npx --no-install rserpool registrar' starts one";
@@ -19,14 +22,23 @@ const tlsStartAdvice =
   "this process uses TLS, and cannot reach a registrar that runs without it; 'npx --no-install rserpool registrar --credential keys/registrar' starts one with TLS";
 
 const noAnswer = 'no answer';
+const connected = 'connected, but does not answer';
+const busy = 'accepts connections, but does not answer: it is busy, or is not a registrar';
 const silent = 'has answered before, but is silent';
 const closedAtOnce =
   'closes the connection when asked: is this its port for other registrars (ENRP, 9901) instead of the one for clients (ASAP, 3863)?';
 
+/** What has become of the attempts to reach a registrar. */
+export interface TriedRegistrars {
+  readonly text: string;
+  /** The port of a registrar accepts connections, and nothing but an answer is missing. */
+  readonly isBusy: boolean;
+}
+
 /** Records which registrars were tried since the last answer and what happened, to explain why none is available. */
 export class RegistrarAttempts {
   readonly #network: Network;
-  readonly #onChange: (text: string) => void;
+  readonly #onChange: (tried: TriedRegistrars) => void;
   readonly #outcomes = new Map<string, string>();
   /** Registrars that the last attempt has not reached, by address. */
   readonly #unreached = new Map<string, MessageTransport>();
@@ -34,7 +46,7 @@ export class RegistrarAttempts {
   readonly #deniedPools = new Map<PoolHandle, readonly ErrorCause[]>();
 
   /** @param onChange called whenever the text changes */
-  constructor(network: Network, onChange: (text: string) => void = () => undefined) {
+  constructor(network: Network, onChange: (tried: TriedRegistrars) => void = () => undefined) {
     this.#network = network;
     this.#onChange = onChange;
   }
@@ -50,6 +62,11 @@ export class RegistrarAttempts {
     const usesTls = [...this.#outcomes.keys()].every((address) => address.startsWith('tls://'));
     const startAdvice = isSilent ? `; ${usesTls ? tlsStartAdvice : plainStartAdvice}` : '';
     return `tried ${tried.join(', ')}${startAdvice}${this.#network.adviceOn([...this.#unreached.values()], 'probed registrars')}`;
+  }
+
+  get tried(): TriedRegistrars {
+    const isBusy = [...this.#outcomes.values()].some((outcome) => outcome === busy || outcome === connected);
+    return { text: this.text, isBusy };
   }
 
   /** See {@link Network.adviceOn}. */
@@ -104,13 +121,26 @@ export class RegistrarAttempts {
       if (isFirst && phase === 'opening') this.#tryOtherProtocol(remote, address);
     };
     const otherProtocolTimer = this.#network.host.setTimer(otherProtocolAfterMs, tryOtherProtocol);
+    let isKeptWaiting = false;
+    // A peer with the wrong protocol or credentials says so at once, whereas a busy one leaves the connection in its queue.
+    const review = (): void => {
+      if (channel().isConnected !== true) {
+        reviewTimer = this.#network.host.setTimer(busyAfterMs, review);
+        return;
+      }
+      isKeptWaiting = true;
+      this.#unreached.delete(address);
+      this.#note(address, busy);
+    };
+    let reviewTimer = this.#network.host.setTimer(busyAfterMs, review);
     return {
       onUp: () => {
         phase = 'up';
         this.#unreached.delete(address);
         otherProtocolTimer.cancel();
+        reviewTimer.cancel();
         const outcome = this.#outcomes.get(address);
-        this.#note(address, outcome === closedAtOnce ? outcome : 'connected, but does not answer');
+        this.#note(address, outcome === closedAtOnce ? outcome : connected);
         handler.onUp();
       },
       onMessage: (message) => {
@@ -126,8 +156,15 @@ export class RegistrarAttempts {
         handler.onMessage(message);
       },
       onDown: (reason) => {
-        denial ??= channel().denial ?? channel().tlsFailure;
-        if (phase === 'opening') this.#unreached.set(address, remote);
+        reviewTimer.cancel();
+        // A busy registrar may hang up when its own time for the handshake is over.
+        const wasBusy = phase === 'opening' && isKeptWaiting && channel().denial === undefined;
+        if (!wasBusy) denial ??= channel().denial ?? channel().tlsFailure;
+        if (phase === 'opening' && !wasBusy) {
+          this.#unreached.set(address, remote);
+          if (channel().wasRefused === true && this.#outcomes.get(address) === busy)
+            this.#note(address, noAnswer);
+        }
         if (phase === 'answering') this.#deniedPools.clear();
         if (denial !== undefined) this.#note(address, denial);
         else if (phase === 'up') this.#note(address, closedAtOnce);
@@ -174,6 +211,6 @@ export class RegistrarAttempts {
 
   #note(address: string, outcome: string): void {
     this.#outcomes.set(address, outcome);
-    this.#onChange(this.text);
+    this.#onChange(this.tried);
   }
 }

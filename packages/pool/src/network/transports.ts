@@ -22,6 +22,8 @@ export interface EndpointOptions {
   readonly unread?: UnreadLimits;
   /** Accept ASAP without framing over TCP. Default false. */
   readonly acceptBareAsap?: boolean;
+  /** Take accepted connections through TLS a few at a time. Default false. */
+  readonly queueHandshakes?: boolean;
   /** Limits that differ from the transports' defaults. */
   readonly limits?: Partial<TransportLimits>;
   /** UDP port of this component's SCTP endpoints. Default 'same', so that each process on a machine has its own. */

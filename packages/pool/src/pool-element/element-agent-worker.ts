@@ -61,7 +61,7 @@ try {
       report({ type: 'event', event, state });
       if (event.type === 'stopped') port.close(); // the thread exits when nothing else keeps it alive
     },
-    (text) => report({ type: 'tried', text }),
+    (tried) => report({ type: 'tried', tried }),
   );
   watchMainThread(start.mainThread);
   port.on('message', (command: WorkerCommand) => obey(agent, command));

@@ -14,6 +14,7 @@ import { LateAcceptor, OpenChannels } from '../network/open-channels.ts';
 import { boundAt } from '../network/network.ts';
 import type { Network } from '../network/network.ts';
 import { RegistrarAttempts } from '../network/registrar-attempts.ts';
+import type { TriedRegistrars } from '../network/registrar-attempts.ts';
 
 /** Everything an agent needs, in a form that can be sent to a worker thread. */
 export interface AgentOptions {
@@ -33,7 +34,7 @@ export type AgentObserver = (event: PoolElementEvent, state: PoolElementState) =
 export interface ElementAgent {
   readonly state: PoolElementState;
   /** The registrars that were tried since the last answer, and what happened to each. */
-  readonly tried: string;
+  readonly tried: TriedRegistrars;
   updatePolicy(policy: Policy): void;
   describe(description: ElementDescription, userTransport?: Transport): void;
   noteSessions(count: number): void;
@@ -53,7 +54,7 @@ export async function startElementAgent(
   network: Network,
   options: AgentOptions,
   observe: AgentObserver,
-  onTried?: (text: string) => void,
+  onTried?: (tried: TriedRegistrars) => void,
 ): Promise<ElementAgent> {
   const attempts = new RegistrarAttempts(network, onTried);
   const acceptor = new LateAcceptor<AsapMessage>();
@@ -100,7 +101,7 @@ export async function startElementAgent(
       return engine.state;
     },
     get tried() {
-      return attempts.text;
+      return attempts.tried;
     },
     updatePolicy: (policy) => engine.updatePolicy(policy),
     describe: (description, userTransport) => engine.describe(description, userTransport),

@@ -104,7 +104,10 @@ export class Registration {
   /** Resolves when a registrar has accepted the element as fit for work. */
   async join(timeoutMs: number): Promise<void> {
     await this.#starting;
-    await this.#waitFor(this.#joined.promise, { signal: this.#options.signal, timeoutMs });
+    const { signal, timeoutMs: ownLimitMs } = this.#options;
+    const isBusy = (): boolean =>
+      ownLimitMs === undefined && this.#refusal === undefined && this.#agent?.tried.isBusy === true;
+    await this.#waitFor(this.#joined.promise, { signal, timeoutMs, isBusy });
     this.#hasJoined = true;
   }
 
@@ -128,11 +131,11 @@ export class Registration {
     this.#agent?.stop(limitMs);
   }
 
-  #waitFor(promise: Promise<void>, limits: Pick<Wait, 'signal' | 'timeoutMs'>): Promise<void> {
+  #waitFor(promise: Promise<void>, limits: Pick<Wait, 'signal' | 'timeoutMs' | 'isBusy'>): Promise<void> {
     return waitFor(this.#network.host, promise, {
       ...limits,
       what: `element of pool '${this.#options.pool}'`,
-      obstacle: () => this.#refusal ?? noRegistrar(this.#agent?.tried ?? ''),
+      obstacle: () => this.#refusal ?? noRegistrar(this.#agent?.tried.text ?? ''),
     });
   }
 

@@ -1,3 +1,4 @@
+import type { TriedRegistrars } from '../network/registrar-attempts.ts';
 import type { LogLevel, PoolElementEvent, PoolElementState } from '@rserpool/pool-engine';
 import type { ElementDescription, Policy, Transport } from '@rserpool/wire';
 import type { AgentOptions } from './element-agent.ts';
@@ -37,7 +38,7 @@ export type WorkerCommand =
 export type WorkerReport =
   | { readonly type: 'started'; readonly state: PoolElementState }
   | { readonly type: 'start-failed'; readonly text: string }
-  | { readonly type: 'tried'; readonly text: string }
+  | { readonly type: 'tried'; readonly tried: TriedRegistrars }
   | { readonly type: 'event'; readonly event: PoolElementEvent; readonly state: PoolElementState }
   | {
       readonly type: 'log';

@@ -1,4 +1,5 @@
 import { Worker } from 'node:worker_threads';
+import type { TriedRegistrars } from '../network/registrar-attempts.ts';
 import type { PoolElementState } from '@rserpool/pool-engine';
 import { clearInterval, messageOf, setInterval } from '@rserpool/runtime';
 import type { ElementDescription, Policy, Transport } from '@rserpool/wire';
@@ -40,7 +41,7 @@ class WorkerAgent implements ElementAgent {
   readonly #started: Deferred<void> = deferred();
   readonly #signs: NodeJS.Timeout;
   #state: PoolElementState | undefined;
-  #tried = '';
+  #tried: TriedRegistrars = { text: '', isBusy: false };
 
   constructor(start: WorkerStart, log: Log, observe: AgentObserver) {
     this.#log = log;
@@ -65,7 +66,7 @@ class WorkerAgent implements ElementAgent {
     return this.#state;
   }
 
-  get tried(): string {
+  get tried(): TriedRegistrars {
     return this.#tried;
   }
 
@@ -99,7 +100,7 @@ class WorkerAgent implements ElementAgent {
       case 'start-failed':
         return this.#failed(report.text, undefined);
       case 'tried':
-        this.#tried = report.text;
+        this.#tried = report.tried;
         return;
       case 'event':
         this.#state = report.state;

@@ -254,6 +254,7 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
     const unreadTimeoutMs = Math.max(limits.unreadTimeoutMs, 2 * (options.timing?.heartbeatTimeoutMs ?? 0));
     const network = await Network.open(options, {
       acceptBareAsap: true,
+      queueHandshakes: true,
       // Leaves room for channels that the engine has yet to accept or refuse.
       limits: { maxAssociationsPerEndpoint: Math.ceil(1.25 * asapChannels) + 100, maxBufferedBytes },
       unread: { maxUnreadBytes, unreadTimeoutMs },

@@ -115,6 +115,10 @@ export class TcpAssociation implements Association {
     return hasFailedWith(this.#socket, 'ECONNREFUSED');
   }
 
+  get isConnected(): boolean {
+    return !this.#socket.pending;
+  }
+
   get isOpening(): boolean {
     return this.#phase === 'opening';
   }

@@ -19,6 +19,9 @@ import { TlsLayer } from './tls-layer.ts';
 import type { HandshakeRefusal } from './tls-peer.ts';
 import type { TlsTransportOptions } from './tls-options.ts';
 
+/** The kernel ignores connections beyond this queue, so a busy process looks like a dead host. Linux allows this many by default; Node asks for 511. */
+const listenBacklog = 4_096;
+
 export interface TcpTransportOptions {
   /** Use TLS for connections in both directions. */
   readonly tls?: TlsTransportOptions;
@@ -34,6 +37,8 @@ export interface TcpTransportOptions {
   readonly timing?: Partial<TransportTiming>;
   /** Also accepts ASAP without framing, for the ASAP port of a registrar (RFC 5352 section 2.1). Default false. */
   readonly acceptBareAsap?: boolean;
+  /** Takes accepted connections through TLS a few at a time, for a registrar, to which all clients connect at once. Default false. */
+  readonly queueHandshakes?: boolean;
   /** Default: nothing is logged. */
   readonly log?: TransportLog;
 }
@@ -82,7 +87,7 @@ export class TcpTransport implements TransportPort {
     if (typeof target === 'string') throw new TransportError('unsupported', `listen: ${target}`);
     const associations = new Set<TcpAssociation>();
     const server = this.#createServer((socket) => this.#associate(associations, socket, { accept }));
-    await listening(server, target);
+    await listening(server, { ...target, backlog: listenBacklog });
     server.on('error', (error) => this.#log('error', 'cannot accept', { text: error.message }));
     return this.#endpoint(server, associations);
   }
@@ -115,7 +120,11 @@ export class TcpTransport implements TransportPort {
   /** Limits connections before they become associations, because silent ones count too. */
   #createServer(associate: (socket: Socket) => TcpAssociation): Server {
     const places = new SharedPlaces(this.#limits.maxAssociationsPerEndpoint, 'connections');
-    const onConnection = this.#tls?.acceptor(associate) ?? associate;
+    const secure =
+      this.#options.queueHandshakes === true
+        ? this.#tls?.queuingAcceptor(associate)
+        : this.#tls?.acceptor(associate);
+    const onConnection = secure ?? associate;
     return createServer((connection) => {
       const { addresses, port } = tcpTransportOf(connection.remoteAddress, connection.remotePort);
       const [address = ''] = addresses;
@@ -179,7 +188,10 @@ export class TcpTransport implements TransportPort {
 }
 
 /** @throws TransportError if the server cannot be bound */
-async function listening(server: Server, target: { host: string; port: number }): Promise<void> {
+async function listening(
+  server: Server,
+  target: { host: string; port: number; backlog: number },
+): Promise<void> {
   try {
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject);

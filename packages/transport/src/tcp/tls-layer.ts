@@ -5,6 +5,7 @@ import { TransportError } from '@rserpool/pool-engine';
 import { encodeControlFrame } from '@rserpool/wire';
 import type { TransportLog } from '../transport-log.ts';
 import { chainsToTrustedRoot } from './certificate-chain.ts';
+import { HandshakeQueue } from './handshake-queue.ts';
 import { RepeatedHandshake, innerOptions } from './repeated-handshake.ts';
 import type { Handshaker, Side } from './repeated-handshake.ts';
 import type { TcpAssociation } from './tcp-association.ts';
@@ -81,6 +82,21 @@ export class TlsLayer {
       options = this.#options;
       server.emit('connection', connection);
     };
+  }
+
+  /** Like {@link acceptor}, for a port that many peers may connect to at once. */
+  queuingAcceptor(associate: Associate): (connection: Socket) => void {
+    const { log, handshakeTimeoutMs, onRefusedHandshake } = this.#around;
+    const queue = new HandshakeQueue({
+      begin: this.acceptor(associate),
+      silenceLimitMs: handshakeTimeoutMs,
+      onSilent: ({ remoteAddress: address, remotePort: port }) => {
+        onRefusedHandshake?.('timeout');
+        const text = `TLS: the peer has sent nothing within ${handshakeTimeoutMs} ms`;
+        log('warn', 'connection refused', { text, address, port });
+      },
+    });
+    return (connection) => queue.add(connection);
   }
 
   connect(to: { readonly host: string; readonly port: number }, associate: Associate): TcpAssociation {
