@@ -73,11 +73,11 @@ groups:
           runbook_url: docs/operations/troubleshooting.md#clients-find-no-server
 
       - alert: ServersSick
-        expr: max by (pool) (rserpool_registrar_pool_servers{state="sick"}) > 0
+        expr: max by (pool) (sum without (state) (rserpool_registrar_pool_servers{state=~"slow|sick"})) > 0
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: In the pool {{ $labels.pool }}, the health check fails at {{ $value }} of the servers
+          summary: In the pool {{ $labels.pool }}, the health check fails or times out at {{ $value }} of the servers
           runbook_url: docs/operations/troubleshooting.md#clients-find-no-server
 
       - alert: ServersExpired

@@ -49,11 +49,13 @@ test('register counts its checks, and reports the last load', async () => {
     log: silent,
   });
   expect(sampleLines(monitor.registry.metrics())).toEqual(['rserpool_register_load 0']);
-  for (const works of [true, false, true]) await monitor.check(works);
+  for (const works of [true, false, true]) await monitor.check(works, new AbortController().signal);
+  await monitor.check(false, AbortSignal.abort());
   await monitor.policy();
   expect(sampleLines(monitor.registry.metrics())).toEqual([
     'rserpool_register_checks_total{result="passed"} 2',
     'rserpool_register_checks_total{result="failed"} 1',
+    'rserpool_register_checks_total{result="abandoned"} 1',
     'rserpool_register_load 0.25',
   ]);
 });

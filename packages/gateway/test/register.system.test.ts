@@ -6,6 +6,8 @@ import { commandLoad, httpCheck, machineLoad, serverCheck, ServerMonitor } from 
 import { parseLoad } from '../src/register/load.ts';
 import { closedPort, listen } from './pools.ts';
 
+const patient = new AbortController().signal;
+
 test.each(['0.25', '.25\n', '\uFEFF0,25\r\n', ' 25 %', '5/20', '2.5e-1'])('%j is a quarter', (text) => {
   expect(parseLoad(text)).toBe(0.25);
 });
@@ -57,11 +59,12 @@ test('an HTTP check goes by the status, and names the cause of a failure', async
   const port = await listen(
     createServer(({ url }, response) => response.writeHead(Number(url?.slice(1))).end()),
   );
-  expect(await httpCheck(`tcp:${port}`, '/302')()).toBe(true);
-  await expect(httpCheck(`udp:${port}`, `http://127.0.0.1:${port}/503`)()).rejects.toThrow('status 503');
-  await expect(httpCheck(`tcp:${await closedPort()}`, '/')()).rejects.toThrow('ECONNREFUSED');
-  const silent = await listen(createServer());
-  await expect(httpCheck(`tcp:${silent}`, '/', 20)()).rejects.toThrow('no response within 20 ms');
+  const check = (at: number, target: string, signal = patient): Promise<true> =>
+    httpCheck(`tcp:${at}`, target)({ host: '127.0.0.1', port: at }, signal);
+  expect(await check(port, '/302')).toBe(true);
+  await expect(check(1, `http://127.0.0.1:${port}/503`)).rejects.toThrow('status 503');
+  await expect(check(await closedPort(), '/')).rejects.toThrow('ECONNREFUSED');
+  await expect(check(await listen(createServer()), '/', AbortSignal.timeout(20))).rejects.toThrow('aborted');
   expect(() => httpCheck(`tcp:${port}`, 'healthz')).toThrow('such as /healthz');
 });
 
@@ -75,12 +78,14 @@ test.each([
   ['seq 20000 >&2; false', /: 1 2 3 .{50,60}….{70,80} 20000$/],
   ['kill -TERM $$', /was ended by SIGTERM$/],
 ])('the check %j says why it fails', async (command, reason) => {
-  await expect(serverCheck('tcp:80', command, 60_000)({ host: '192.0.2.1', port: 80 })).rejects.toThrow(
+  await expect(serverCheck('tcp:80', command)({ host: '192.0.2.1', port: 80 }, patient)).rejects.toThrow(
     reason,
   );
 });
 
-test('a check that hangs ends after its timeout', async () => {
-  const check = serverCheck('tcp:80', 'sleep 600 | cat', 20.1);
-  await expect(check({ host: '192.0.2.1', port: 80 })).rejects.toThrow('took more than 20 ms');
+test('a check that hangs ends when it is abandoned', async () => {
+  const check = serverCheck('tcp:80', 'sleep 600 | cat');
+  await expect(check({ host: '192.0.2.1', port: 80 }, AbortSignal.timeout(20))).rejects.toThrow(
+    'did not end in time',
+  );
 });

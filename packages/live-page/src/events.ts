@@ -91,7 +91,7 @@ const plainNews = new Set<PoolEvent['type']>([
 export function moodOf(event: PoolEvent): Mood {
   if (event.type === 'remark') return event.mood;
   if (event.type === 'picture') return event.missingPoints === 0 ? 'plain' : 'bad';
-  if (event.type === 'state' && ['sick', 'expired'].includes(event.state)) return 'bad';
+  if (event.type === 'state' && ['slow', 'sick', 'expired'].includes(event.state)) return 'bad';
   if (badNews.has(event.type)) return 'bad';
   return plainNews.has(event.type) ? 'plain' : 'good';
 }

@@ -159,6 +159,7 @@ const totalWords: Readonly<Record<Total['of'], TotalWords>> = {
   clients: { name: 'clients', singular: 'client', rfc: 'users' },
   serving: { name: 'serving' },
   drained: { name: 'drained' },
+  slow: { name: 'slow' },
   sick: { name: 'sick' },
   expired: { name: 'expired' },
   leaving: { name: 'leaving' },

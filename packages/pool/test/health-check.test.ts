@@ -1,33 +1,82 @@
 import { once } from 'node:events';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { VirtualClock } from '@rserpool/virtual-network';
 import { expect, onTestFinished, test } from 'vitest';
 import { NodeHost, silent } from '../src/index.ts';
-import { sicknesses } from '../src/pool-element/health-check.ts';
+import { healthChanges } from '../src/pool-element/health-check.ts';
 import { never } from '../src/waiting.ts';
 import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
 
-test.each<[string, () => unknown, string]>([
-  ['returns false', () => false, 'it said no'],
-  ['returns nothing', () => undefined, 'it said no'],
-  ['rejects', () => Promise.reject(new Error('no database')), 'no database'],
-  ['hangs', never, 'its health check has not answered within 1 ms'],
-])('a check that %s twice in a row makes a server sick, until one passes', async (_how, fail, reason) => {
-  const pass = () => true;
-  const checks = [pass, fail, pass, fail, fail, fail, pass];
-  const finished = new AbortController();
-  let checkCount = 0;
-  function works(): boolean {
-    if (checkCount === checks.length) finished.abort();
-    return checks[checkCount++]?.() as boolean;
+type Answer = () => Promise<true | string>;
+const pass: Answer = () => Promise.resolve(true);
+const no: Answer = () => Promise.resolve('it said no');
+const throws: Answer = () => Promise.reject(new Error('no database'));
+const timedOut = 'its health check has not answered within 5000 ms';
+
+/** Runs checks with the default settings in virtual time, each after its delay. The last one repeats. */
+async function timeline(forS: number, ...checks: (Answer | [afterS: number, Answer])[]) {
+  const clock = new VirtualClock(1);
+  const host = Object.assign(new NodeHost(silent), {
+    setTimer: (delayMs: number, onExpiry: () => void) => clock.setTimer(delayMs, onExpiry),
+  });
+  const startsS: number[] = [];
+  const changes: string[] = [];
+  async function check(): Promise<true | string> {
+    const next = checks[startsS.push(clock.nowMs / 1_000) - 1] ?? checks.at(-1) ?? pass;
+    if (!Array.isArray(next)) return next();
+    await new Promise<void>((resolve) => host.setTimer(next[0] * 1_000, resolve));
+    return next[1]();
   }
-  const checked = { works, whyNot: () => 'it said no', host: new NodeHost(silent), signal: finished.signal };
-  const changes = [];
-  for await (const sickness of sicknesses(checked, { healthCheckIntervalMs: 1, healthCheckTimeoutMs: 1 }))
-    changes.push({ checkCount, sickness });
-  expect(changes).toEqual([
-    { checkCount: 1, sickness: undefined },
-    { checkCount: 5, sickness: reason },
-    { checkCount: 7, sickness: undefined },
-  ]);
+  const finished = new AbortController();
+  async function follow(): Promise<void> {
+    for await (const health of healthChanges({ check, host, signal: finished.signal }, {}))
+      changes.push(
+        `${clock.nowMs / 1_000} s: ${'reason' in health ? `${health.state}, ${health.reason}` : health.state}`,
+      );
+  }
+  const following = follow();
+  for (let second = 0; second <= forS; second++) {
+    for (let turn = 0; turn < 3; turn++) await nextTurn();
+    if (second < forS) clock.runFor(1_000);
+  }
+  finished.abort();
+  await following;
+  return { changes, startsS };
+}
+
+test.each([
+  ['says no', no, 'it said no'],
+  ['throws', throws, 'no database'],
+])('a check that %s twice in a row makes a server sick, until one passes', async (_how, fail, reason) => {
+  const { changes } = await timeline(8, pass, fail, pass, fail, fail, fail, pass);
+  expect(changes).toEqual(['0 s: healthy', `4 s: sick, ${reason}`, '6 s: healthy']);
+});
+
+test.each([
+  ['passes', pass],
+  ['throws', throws],
+])('a check that %s late makes a server slow, and no other starts meanwhile', async (_how, answer) => {
+  expect(await timeline(19, pass, [17, answer], pass)).toEqual({
+    changes: ['0 s: healthy', `11 s: slow, ${timedOut}`, '19 s: healthy'],
+    startsS: [0, 1, 19],
+  });
+});
+
+test('a late no makes a server sick, and timeouts do not end that', async () => {
+  const { changes } = await timeline(60, pass, [7, no], [7, no], never);
+  expect(changes).toEqual(['0 s: healthy', `14 s: slow, ${timedOut}`, '16 s: sick, it said no']);
+});
+
+test('a starting server becomes a last resort once a check has passed, however late', async () => {
+  const { changes } = await timeline(30, [7, pass]);
+  expect(changes).toEqual([`5 s: sick, ${timedOut}`, `7 s: slow, ${timedOut}`]);
+});
+
+test('checks that never end are replaced more and more rarely, so the server can recover', async () => {
+  expect(await timeline(185, pass, never, never, never, never, pass)).toEqual({
+    changes: ['0 s: healthy', `11 s: slow, ${timedOut}`, '185 s: healthy'],
+    startsS: [0, 1, 22, 63, 124, 185],
+  });
 });
 
 test('the sessions of a sick server move to another one', async () => {

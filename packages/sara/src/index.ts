@@ -10,7 +10,7 @@ export { SaraDispatcher } from './sara-dispatcher.ts';
 export type { PartnerOptions } from './recovery/second-dispatcher.ts';
 export type { SaraDispatcherEvents, SaraDispatcherOptions } from './sara-dispatcher.ts';
 export { shareAddress } from './forwarding/direct/server-address.ts';
-export { findLocalServer, sipServerCheck } from './availability/local-server.ts';
+export { findLocalServer, sipCheckTimeoutMs, sipServerCheck } from './availability/local-server.ts';
 export type { DispatcherStatus, ServerStatus } from './status.ts';
 export { affinities } from './selection/affinity.ts';
 export { latchings } from './sessions/latching.ts';

@@ -79,7 +79,8 @@ describe.each([{}, { transport: 'tcp' }] as const)('a server with %j', (transpor
   test('stays in its pool while `sara node` has no descriptors', async () => {
     const { address } = await startServer();
     const { log, events } = recordedLog();
-    const check = sipServerCheck({ ...address, ...transport }, log);
+    const checkUntil = sipServerCheck({ ...address, ...transport }, log);
+    const check = (): Promise<boolean> => checkUntil(new AbortController().signal);
     await until(check);
     const repair = failSockets('EMFILE');
     expect([await check(), await check()]).toEqual([true, true]);

@@ -33,8 +33,10 @@ export {
 export type { PoolHandle } from './parameters/pool-handle.ts';
 export {
   reasonText,
+  serverStateNumber,
   serverStateOf,
   serverStates,
+  takesWork,
   serverStatus,
   startedDrainedReason,
 } from './parameters/server-state.ts';

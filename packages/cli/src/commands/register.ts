@@ -50,11 +50,15 @@ export const registerCommand = defineCommand({
     }),
     checkTimeout: duration(
       '<time>',
-      'time after which a check has failed (default: 5s; 2s with --check-http)',
+      'time after which a check counts as timed out; that only makes the server a last resort (default: 5s; 2s with --check-http)',
       { minMs: 10 },
     ),
     checkFailures: withDefault(
-      integer('<n>', 'failed checks in a row that take the server out', { min: 1 }),
+      integer(
+        '<n>',
+        'failed checks in a row that take the server out, or timeouts that make it a last resort',
+        { min: 1 },
+      ),
       2,
     ),
     checkSuccesses: withDefault(
@@ -106,10 +110,7 @@ export const registerCommand = defineCommand({
     if (values.untilStdinEnds) interruption.followStandardInput();
     const { checkTimeout = checkHttp === undefined ? checkTimeoutsMs.other : checkTimeoutsMs.http } = values;
     const monitor = new ServerMonitor<ServerAddress>({
-      check:
-        checkHttp === undefined
-          ? serverCheck(service, check, checkTimeout)
-          : httpCheck(service, checkHttp, checkTimeout),
+      check: checkHttp === undefined ? serverCheck(service, check) : httpCheck(service, checkHttp),
       load: loadCommand === undefined ? load && machineLoad(load) : commandLoad(loadCommand),
       policy: values.policy,
       customPolicy: await customPolicyOf(values, log),
@@ -122,8 +123,7 @@ export const registerCommand = defineCommand({
       log,
       signal: interruption.signal,
       healthCheckIntervalMs: values.checkInterval ?? (check === undefined ? 500 : 1_000),
-      // The check ends itself, with a better reason than the library has. Finding the server's address may take time before it.
-      healthCheckTimeoutMs: checkTimeout + 5_000,
+      healthCheckTimeoutMs: checkTimeout,
       healthCheckFailures: values.checkFailures,
       healthCheckSuccesses: values.checkSuccesses,
       policy: await monitor.policy(),
@@ -133,7 +133,7 @@ export const registerCommand = defineCommand({
     const http = values.metrics && (await serveMetrics(values.metrics, monitor.registry, isReady));
     try {
       const print = membershipPrinter(output, values.json, pool);
-      element = await keepRegistered(options, (server) => monitor.check(server), print);
+      element = await keepRegistered(options, (server, signal) => monitor.check(server, signal), print);
       if (element !== undefined) {
         monitor.joined(pool, element);
         void monitor.report(element, values.loadInterval);

@@ -7,6 +7,7 @@ import {
   reportLoad,
   reportSentSip,
   shareAddress,
+  sipCheckTimeoutMs,
   sipServerCheck,
   untilDrained,
 } from '@rserpool/sara';
@@ -75,8 +76,8 @@ export const nodeCommand = defineCommand({
     ],
   ],
   notes: [
-    'It asks the server by OPTIONS, each second by default. The server leaves the pool after two missing answers, and comes back',
-    'when it answers again. A server that never answers OPTIONS stays while its port is open.',
+    'It asks the server by OPTIONS, each second by default. The server leaves the pool while its port is closed, and is only a',
+    'last resort after 3s without an answer. A server that never answers OPTIONS stays while its port is open.',
     'The exit code is 1 if phones are still registered at the server after --drain-limit.',
     ...addressNotes,
   ],
@@ -105,11 +106,12 @@ export const nodeCommand = defineCommand({
     const service =
       found === undefined ? values.service : `${protocol}:${hostAndPortText({ host: found, port })}`;
     const policy = { name: 'least-used-degradation', load: 0, degradation: values.callLoad } as const;
-    let last: { readonly host: string; readonly check: () => Promise<boolean> } | undefined;
-    const check = ({ host }: ServerAddress): Promise<boolean> => {
+    let last:
+      { readonly host: string; readonly check: (signal: AbortSignal) => Promise<boolean> } | undefined;
+    const check = ({ host }: ServerAddress, abandoned: AbortSignal): Promise<boolean> => {
       // A check remembers whether its server has ever answered.
       if (last?.host !== host) last = { host, check: sipServerCheck({ ...local, host }, log) };
-      return last.check();
+      return last.check(abandoned);
     };
     const element = await keepRegistered(
       {
@@ -119,6 +121,7 @@ export const nodeCommand = defineCommand({
         signal,
         policy,
         healthCheckIntervalMs: values.serverCheckInterval,
+        healthCheckTimeoutMs: sipCheckTimeoutMs,
         ...elementOptions(values),
       },
       check,

@@ -5,7 +5,6 @@ import { parseServiceAddress } from '@rserpool/pool';
 import type { ServerAddress } from '@rserpool/pool/internal';
 import { addressOf } from '../engines/server.ts';
 import { invalid } from '../gateway-error.ts';
-import { checkTimeoutsMs } from './server-check.ts';
 
 /**
  * A check like Kubernetes' HTTP probe: a status from 200 to 399 passes, and certificates are not verified,
@@ -17,27 +16,23 @@ import { checkTimeoutsMs } from './server-check.ts';
 export function httpCheck(
   service: string,
   target: string,
-  timeoutMs: number = checkTimeoutsMs.http,
-): (server?: ServerAddress) => Promise<true> {
+): (server: ServerAddress, signal: AbortSignal) => Promise<true> {
   const url = checkedUrl(service, target);
   const get = url.protocol === 'https:' ? httpsGet : httpGet;
   // Servers that list their allowed names know the one in the URL, but seldom their network address.
   const headers = { 'User-Agent': 'rserpool-check', Host: url.host };
   const options = { agent: false, rejectUnauthorized: false, headers };
-  return (server) =>
+  return (server, signal) =>
     new Promise((resolve, reject) => {
       const asked = new URL(url);
-      if (server !== undefined && target.startsWith('/')) asked.host = addressOf(server);
-      const signal = AbortSignal.timeout(Math.round(timeoutMs));
+      if (target.startsWith('/')) asked.host = addressOf(server);
       const fail = (text: string): void => reject(new Error(`GET ${asked.origin}${asked.pathname}: ${text}`));
       const request = get(asked, { ...options, signal }, (response) => {
         const { statusCode = 0 } = response.resume();
         if (statusCode >= 200 && statusCode < 400) resolve(true);
         else fail(`status ${statusCode}`);
       });
-      request.on('error', ({ message }) =>
-        fail(signal.aborted ? `no response within ${timeoutMs} ms` : message),
-      );
+      request.on('error', ({ message }) => fail(message));
     });
 }
 

@@ -9,7 +9,7 @@ import type { ServerAddress } from '@rserpool/pool/internal';
  */
 export async function keepRegistered(
   options: PoolElementOptions & { readonly signal: AbortSignal },
-  check: (server: ServerAddress) => Promise<boolean | string>,
+  check: (server: ServerAddress, signal: AbortSignal) => Promise<boolean | string>,
   onChange: (address: string, isInPool: boolean) => void,
 ): Promise<PoolElement | undefined> {
   try {

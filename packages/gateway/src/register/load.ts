@@ -50,7 +50,7 @@ export function commandSessions(command: string): () => Promise<number> {
 }
 
 async function outputOf(command: string): Promise<string> {
-  const output = await runCommand(command, commandTimeoutMs).catch((cause: unknown) => {
+  const output = await runCommand(command, AbortSignal.timeout(commandTimeoutMs)).catch((cause: unknown) => {
     throw new Error(`the command ${messageOf(cause)}`, { cause });
   });
   return output.slice(0, maxOutputLength);

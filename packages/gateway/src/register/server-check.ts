@@ -5,7 +5,7 @@ import { addressOf } from '../engines/server.ts';
 import { invalid } from '../gateway-error.ts';
 import { runCommand } from './shell-command.ts';
 
-/** How long a check may take unless the user says. */
+/** When a check has timed out, unless the user says. */
 export const checkTimeoutsMs = { http: 2_000, other: 5_000 } as const;
 
 /**
@@ -17,22 +17,21 @@ export const checkTimeoutsMs = { http: 2_000, other: 5_000 } as const;
 export function serverCheck(
   service: string,
   command: string | undefined,
-  timeoutMs: number = checkTimeoutsMs.other,
-): (server: ServerAddress) => Promise<true> {
+): (server: ServerAddress, signal: AbortSignal) => Promise<true> {
   const { protocol } = parseServiceAddress(service, '<server>');
-  if (command !== undefined) return (server) => commandPasses(command, server, timeoutMs);
+  if (command !== undefined) return (server, signal) => commandPasses(command, server, signal);
   if (protocol === 'sctp') throw invalid('--check: SCTP ports cannot be checked without a command');
-  return async (server) => {
-    const problem = await portProblem(protocol, server, timeoutMs);
+  return async (server, signal) => {
+    const problem = await portProblem(protocol, server, { signal });
     if (problem === undefined) return true;
     throw new Error(problem);
   };
 }
 
-async function commandPasses(command: string, server: ServerAddress, timeoutMs: number): Promise<true> {
+async function commandPasses(command: string, server: ServerAddress, signal: AbortSignal): Promise<true> {
   const variables = { RSERPOOL_SERVER_HOST: server.host, RSERPOOL_SERVER_PORT: String(server.port) };
   try {
-    await runCommand(command, timeoutMs, variables);
+    await runCommand(command, signal, variables);
     return true;
   } catch (cause) {
     throw new Error(`the check of ${addressOf(server)} ${messageOf(cause)}`, { cause });

@@ -20,7 +20,7 @@ export interface CustomPolicy {
 
 export interface ServerMonitorOptions<Server = void> {
   /** Whether the server works; may reject to say why it does not. */
-  readonly check: (server: Server) => Promise<boolean>;
+  readonly check: (server: Server, signal: AbortSignal) => Promise<boolean>;
   readonly load: LoadSource | undefined;
   readonly policy: Policy | undefined;
   /** In place of `policy` and `load`. */
@@ -34,7 +34,7 @@ const defaultLoadPolicy: Policy = { name: 'randomized-least-used', load: 0 };
 /** The health and load of a server that `register` stands for, with their logs and metrics. */
 export class ServerMonitor<Server = void> {
   readonly registry = new MetricRegistry('rserpool_register_');
-  readonly #checks = new LabelCounter<'passed' | 'failed'>('result');
+  readonly #checks = new LabelCounter<'passed' | 'failed' | 'abandoned'>('result');
   #load = 0;
   #joined: { readonly pool: string; readonly element: PoolElement } | undefined;
   readonly #options: ServerMonitorOptions<Server>;
@@ -54,15 +54,28 @@ export class ServerMonitor<Server = void> {
         return [[{ pool }, Number(element.isRegistered)]];
       },
     );
+    this.registry.add(
+      'gauge',
+      'slow',
+      '1 while the server is a last resort, because its check times out',
+      () => {
+        if (this.#joined === undefined) return [];
+        const { pool, element } = this.#joined;
+        return [[{ pool }, Number(element.status.state === 'slow')]];
+      },
+    );
   }
 
   /** @returns true, or the cause of a failure, which becomes the reason of a sick server */
-  async check(server: Server): Promise<true | string> {
+  async check(server: Server, signal: AbortSignal): Promise<true | string> {
     const problem = await this.#options
-      .check(server)
+      .check(server, signal)
       .then((works) => (works ? undefined : 'the server does not pass its check'), messageOf);
-    this.#checks.count(problem === undefined ? 'passed' : 'failed');
-    this.#note('check failed', problem);
+    if (signal.aborted) this.#checks.count('abandoned');
+    else {
+      this.#checks.count(problem === undefined ? 'passed' : 'failed');
+      this.#note('check failed', problem);
+    }
     return problem ?? true;
   }
 

@@ -8,13 +8,13 @@ const tailLength = 80;
 const keptLength = 4_096;
 
 /**
- * Runs a shell command. All its processes are killed when its time is over, or when this process exits.
+ * Runs a shell command. All its processes are killed when the signal is aborted, or when this process exits.
  * @returns what it has printed
  * @throws Error whose message continues "the command": its exit code or signal, and its error output, or else its other output
  */
 export async function runCommand(
   command: string,
-  timeoutMs: number,
+  signal: AbortSignal,
   variables: Readonly<Record<string, string>> = {},
 ): Promise<string> {
   // In a process group of its own, so that all of a pipeline that hangs can be ended.
@@ -48,13 +48,12 @@ export async function runCommand(
       // The group has ended, and a process outside it has kept the output open.
     }
   };
-  const signal = AbortSignal.timeout(Math.round(timeoutMs));
   process.once('exit', kill);
   try {
     await once(child, 'close', { signal });
   } catch {
     kill();
-    throw failure(`took more than ${Math.round(timeoutMs)} ms`);
+    throw failure('did not end in time');
   } finally {
     process.off('exit', kill);
   }

@@ -32,7 +32,8 @@ test('a UDP port is open while somebody has it, and a command says more', async 
   const server = createSocket('udp4').bind(0, '127.0.0.1');
   await once(server, 'listening');
   const at = { host: '127.0.0.1', port: server.address().port };
-  const check = (command?: string): Promise<true> => serverCheck(`udp:${at.port}`, command)(at);
+  const check = (command?: string): Promise<true> =>
+    serverCheck(`udp:${at.port}`, command)(at, new AbortController().signal);
   expect(await check()).toBe(true);
   await expect(check('echo sick >&2; exit 3')).rejects.toThrow(
     `127.0.0.1:${at.port} failed (exit code 3): sick`,

@@ -7,6 +7,7 @@ import {
   poolHandle,
   poolHandleText,
   startedDrainedReason,
+  takesWork,
 } from '@rserpool/wire';
 import { OperationError } from '../operation-error.ts';
 import type { ServerEntry, RegistrarView } from './registrar-view.ts';
@@ -106,11 +107,9 @@ function chooseServers(all: readonly ServerEntry[], order: DrainOrder): readonly
       `nothing was drained, because ${listText(unwilling)} cannot be drained: a server needs a credential, an access file, or the option allowDrain (--allow-drain)`,
     );
   const served = new Set(
-    all
-      .filter((server) => server.state === 'serving' && !isChosen(server))
-      .map((server) => server.poolHandle),
+    all.filter((server) => takesWork(server.state) && !isChosen(server)).map((server) => server.poolHandle),
   );
-  const last = chosen.find((server) => server.state === 'serving' && !served.has(server.poolHandle));
+  const last = chosen.find((server) => takesWork(server.state) && !served.has(server.poolHandle));
   if (last !== undefined && !order.mayEmptyPools)
     throw new OperationError(
       ErrorCode.inUse,
@@ -157,7 +156,7 @@ function haveReplacements(
   const drained = before.filter((server) => !hasObeyed(server, 'resume'));
   const drainedKeys = new Set(drained.map(keyOf));
   const restartedKeys = new Set(drained.filter(hasStartedDrained).map(keyOf));
-  const unused = new Set(now.filter(({ state }) => state === 'serving'));
+  const unused = new Set(now.filter(({ state }) => takesWork(state)));
   for (const server of missing) {
     const candidates = [...unused].filter((other) => other.poolHandle === server.poolHandle);
     const replacement =

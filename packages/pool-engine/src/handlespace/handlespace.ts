@@ -23,6 +23,8 @@ import { OwnerRecord, Sweep } from './owner.ts';
 import { PoolRecord, isInService } from './pool.ts';
 import type { Pool } from './pool.ts';
 
+const anyLabels: LabelSelector = { required: {}, preferred: {} };
+
 export interface HandlespaceOptions {
   readonly host: Host;
   readonly limits: HandlespaceLimits;
@@ -151,7 +153,7 @@ export class Handlespace {
   }
 
   /**
-   * At most `items` elements of a pool, the policy's first choice first. Empty if the pool is unknown or has no usable
+   * At most `items` serving elements of a pool, the policy's first choice first. Empty if the pool is unknown or has no usable
    * element.
    */
   select(poolHandle: PoolHandle, items: number): readonly Element[] {
@@ -164,7 +166,16 @@ export class Handlespace {
     items: number,
     selector: LabelSelector,
   ): LabelledSelection | undefined {
-    return this.#selectedFrom(poolHandle)?.orderFor(selector, this.#host).select(items, this.#increments);
+    return this.#selectedFrom(poolHandle)
+      ?.orderFor(selector, 'serving', this.#host)
+      .select(items, this.#increments);
+  }
+
+  /** Like {@link selectLabelled}, among the slow elements. Undefined if the pool has none. */
+  selectSlow(poolHandle: PoolHandle, items: number, selector = anyLabels): LabelledSelection | undefined {
+    const pool = this.#poolsByHandle.get(poolHandle);
+    if (pool === undefined || pool.count('slow') === 0) return undefined;
+    return pool.orderFor(selector, 'slow', this.#host).select(items, this.#increments);
   }
 
   /** Makes a registrar the owner of an element, as a takeover does. The element becomes the last one of that registrar. */

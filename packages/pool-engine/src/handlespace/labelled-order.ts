@@ -1,5 +1,5 @@
-import { hasLabels } from '@rserpool/wire';
-import type { LabelSelector, Policy } from '@rserpool/wire';
+import { hasLabels, serverStateOf } from '@rserpool/wire';
+import type { LabelSelector, Policy, ServerState } from '@rserpool/wire';
 import type { PolicyMember, PolicyOrder } from '../policies/policy-definition.ts';
 import type { Element, ElementRecord } from './element.ts';
 
@@ -34,24 +34,31 @@ class Member implements PolicyMember {
 }
 
 /**
- * Applies a pool's policy to the elements that a selector wants. Filtering the pool's own order would be unfair: of two
+ * Applies a pool's policy to the elements of one state that a selector wants. Filtering the pool's own order would be unfair: of two
  * neighbours in a round robin of ten, the first would get nine turns.
  */
 export class LabelledOrder {
   readonly #selector: LabelSelector;
+  readonly #state: ServerState;
   readonly #preferred: PolicyOrder<Member>;
   readonly #others: PolicyOrder<Member>;
   readonly #members = new Map<ElementRecord, Member>();
   readonly #freeSlots: number[] = [];
 
-  constructor(selector: LabelSelector, createOrder: <M extends PolicyMember>() => PolicyOrder<M>) {
+  constructor(
+    selector: LabelSelector,
+    state: ServerState,
+    createOrder: <M extends PolicyMember>() => PolicyOrder<M>,
+  ) {
     this.#selector = selector;
+    this.#state = state;
     this.#preferred = createOrder();
     this.#others = createOrder();
   }
 
   add(element: ElementRecord): void {
     const labels = element.description?.labels;
+    if (serverStateOf(element.description) !== this.#state) return;
     if (!hasLabels(labels, this.#selector.required)) return;
     const order = hasLabels(labels, this.#selector.preferred) ? this.#preferred : this.#others;
     const member = new Member(element, this.#freeSlots.pop() ?? this.#members.size, order);

@@ -1,4 +1,4 @@
-import { serverStateOf, serverStates } from '@rserpool/wire';
+import { serverStateNumber, serverStateOf } from '@rserpool/wire';
 import type { Profile } from '@rserpool/wire';
 import { internetChecksum } from './checksum.ts';
 import type { Element, ElementRecord } from './element.ts';
@@ -73,7 +73,7 @@ export class OwnerRecord implements Iterable<ElementRecord> {
   /** Adds an element to the sums, or takes it out. That has to happen around every change of its state. */
   count(element: ElementRecord, change: 1 | -1): void {
     const sum = change * blockSum(element);
-    this.#stateWordSum += sum * serverStates.indexOf(serverStateOf(element.description));
+    this.#stateWordSum += sum * serverStateNumber(serverStateOf(element.description));
     if (isUnfit(element)) this.unfitCount += change;
     else if (isInService(element)) {
       this.#wordSum += sum;

@@ -1,4 +1,4 @@
-import { deviations, selectorText, serverStateOf } from '@rserpool/wire';
+import { deviations, selectorText, serverStateOf, takesWork } from '@rserpool/wire';
 import type {
   ElementDescription,
   LabelSelector,
@@ -29,7 +29,7 @@ export interface Pool {
   readonly size: number;
   /** Elements that an operator has taken out of service. They count in `size`, but are never selected. */
   readonly drainedCount: number;
-  /** The elements that are not serving. */
+  /** The elements that are neither serving nor slow. */
   readonly outOfService: ReadonlySet<Element>;
   /** When the first certificate of its elements expires, in milliseconds since 1970. Looks at every element. */
   readonly certificateExpiresAtMs: number | undefined;
@@ -64,7 +64,12 @@ const selectorKeys = new WeakMap<LabelSelector, string>();
 
 /** Whether the element may be selected. */
 export function isInService({ description }: Pick<Element, 'description'>): boolean {
-  return serverStateOf(description) === 'serving';
+  return takesWork(serverStateOf(description));
+}
+
+/** Whether the element may be selected only if no other can. */
+export function isSlow({ description }: Pick<Element, 'description'>): boolean {
+  return serverStateOf(description) === 'slow';
 }
 
 /** Whether the element is sick, expired or leaving. To peers, tools and observers that know no such states, it has left its pool. */
@@ -78,6 +83,7 @@ export class PoolRecord implements Pool {
   /** The handlespace that contains the pool, to recognize elements of another handlespace. */
   readonly handlespace: unknown;
   readonly policy: PolicyDefinition;
+  /** Has the serving elements. */
   readonly order: PolicyOrder<ElementRecord>;
   readonly handleSum: number;
   readonly isForRsplib: boolean;
@@ -87,7 +93,7 @@ export class PoolRecord implements Pool {
   readonly founder: { readonly policy: Policy; readonly userTransport: Transport };
   readonly #elementsById = new Map<number, ElementRecord>(); // key: identifier | 0, which V8 stores as a small integer
   readonly #freeSlots: number[] = [];
-  readonly #outOfServiceCounts = { serving: 0, sick: 0, expired: 0, drained: 0, leaving: 0 };
+  readonly #counts = { serving: 0, slow: 0, sick: 0, expired: 0, drained: 0, leaving: 0 };
   readonly outOfService = new Set<ElementRecord>();
   #labelled: Map<string, LabelledOrder> | undefined;
   drainedCount = 0;
@@ -120,7 +126,7 @@ export class PoolRecord implements Pool {
   }
 
   get size(): number {
-    return this.count('serving') + this.drainedCount;
+    return this.#counts.serving + this.#counts.slow + this.drainedCount;
   }
 
   /** The same with the unfit elements. */
@@ -136,7 +142,7 @@ export class PoolRecord implements Pool {
   }
 
   count(state: ServerState): number {
-    return state === 'serving' ? this.listedCount - this.outOfService.size : this.#outOfServiceCounts[state];
+    return this.#counts[state];
   }
 
   elements(): Iterable<ElementRecord> {
@@ -165,7 +171,7 @@ export class PoolRecord implements Pool {
       element.description = description;
       this.#enter(element);
     } else if (isInService(element)) {
-      this.order.update(element);
+      if (!isSlow(element)) this.order.update(element);
       if (this.#labelled !== undefined) for (const order of this.#labelled.values()) order.update(element);
     }
   }
@@ -176,30 +182,34 @@ export class PoolRecord implements Pool {
     this.#freeSlots.push(element.slot);
   }
 
-  orderFor(selector: LabelSelector, host: Host): LabelledOrder {
+  /** The order of the elements in this state that a selector wants. */
+  orderFor(selector: LabelSelector, state: 'serving' | 'slow', host: Host): LabelledOrder {
     let key = selectorKeys.get(selector);
     if (key === undefined) selectorKeys.set(selector, (key = selectorText(selector)));
+    if (state === 'slow') key = `@slow\n${key}`;
     const orders = (this.#labelled ??= new Map<string, LabelledOrder>());
     const known = orders.get(key);
     if (known !== undefined) return known;
     const [oldest = ''] = orders.keys();
     if (orders.size >= maxSelectors) orders.delete(oldest);
-    const order = new LabelledOrder(selector, () => this.policy.createOrder(host));
-    for (const element of this.elements()) if (isInService(element)) order.add(element);
+    const order = new LabelledOrder(selector, state, () => this.policy.createOrder(host));
+    for (const element of this.elements()) order.add(element);
     orders.set(key, order);
     return order;
   }
 
   #enter(element: ElementRecord): void {
+    this.#counts[serverStateOf(element.description)]++;
     if (isInService(element)) {
-      this.order.add(element);
+      if (!isSlow(element)) this.order.add(element);
       if (this.#labelled !== undefined) for (const order of this.#labelled.values()) order.add(element);
     } else this.#countOutOfService(element, 1);
   }
 
   #leave(element: ElementRecord): void {
+    this.#counts[serverStateOf(element.description)]--;
     if (isInService(element)) {
-      this.order.remove(element);
+      if (!isSlow(element)) this.order.remove(element);
       if (this.#labelled !== undefined) for (const order of this.#labelled.values()) order.remove(element);
     } else this.#countOutOfService(element, -1);
   }
@@ -207,7 +217,6 @@ export class PoolRecord implements Pool {
   #countOutOfService(element: ElementRecord, change: 1 | -1): void {
     if (change > 0) this.outOfService.add(element);
     else this.outOfService.delete(element);
-    this.#outOfServiceCounts[serverStateOf(element.description)] += change;
     if (!isUnfit(element)) this.drainedCount += change;
   }
 }

@@ -39,6 +39,7 @@ interface KnownElement {
 /**
  * The elements of one pool that a user may try although its home registrar does not list them:
  *
+ * - those that it has passed over because they are slow,
  * - those that another registrar lists,
  * - those to which the user has an open connection, and
  * - those that the registrars have lost less than `keepLostMs` ago.
@@ -54,6 +55,8 @@ export class LastResorts {
   readonly #known = new Map<number, KnownElement>();
   /** From the home registrar's newest complete answer; 'unknown' if that did not say. */
   #withdrawnAtHome: readonly number[] | 'unknown' = [];
+  /** From the same answer. */
+  #slow: readonly PoolElementParameter[] = [];
   /** When that answer came. */
   #homeAnsweredAtMs = -Infinity;
 
@@ -67,12 +70,14 @@ export class LastResorts {
   }
 
   /** @param isComplete the response has all the elements that the registrar would give */
-  homeAnswered({ elements, withdrawn }: HandleResolutionResponse, isComplete: boolean): void {
+  homeAnswered({ elements, withdrawn, slow = [] }: HandleResolutionResponse, isComplete: boolean): void {
     if (isComplete) {
       this.#withdrawnAtHome = withdrawn ?? 'unknown';
+      this.#slow = slow.slice(0, this.#settings.maxElementsPerPool);
       this.#markLost();
       this.#homeAnsweredAtMs = this.#host.nowMs();
       this.#markWithdrawn(withdrawn ?? this.#known.keys());
+      this.#markListed(this.#slow);
     }
     if (this.#settings.keepLostMs > 0) for (const element of elements) this.#remember(element).isKept = true;
     this.#markListed(elements);
@@ -121,26 +126,27 @@ export class LastResorts {
     return this.#host.nowMs() < untilMs ? untilMs : undefined;
   }
 
-  /** Whether another registrar lists the element. */
+  /** Whether a registrar names the element. */
   isListed(elementId: number): boolean {
-    return this.#currentLists().some(({ elements }) =>
-      elements.some((element) => element.elementId === elementId),
-    );
+    return this.#named().some((element) => element.elementId === elementId);
   }
 
   /** All last resorts, except for those that have the identifier or an address of a known element. */
   beside(known: readonly PoolElementParameter[]): PoolElementParameter[] {
     const taken = new Set([...known.flatMap(namesOf), ...this.#withdrawnAnywhere()]);
-    const listed = this.#currentLists().flatMap(({ elements }) => elements);
     const remembered = [...this.#known.values()].flatMap((one) =>
       this.#speaksFor(one) || this.keptUntilMs(one.element.elementId) !== undefined ? one.element : [],
     );
-    return [...listed, ...remembered].filter((element) => {
+    return [...this.#named(), ...remembered].filter((element) => {
       const names = namesOf(element);
       if (names.some((name) => taken.has(name))) return false;
       for (const name of names) taken.add(name);
       return true;
     });
+  }
+
+  #named(): PoolElementParameter[] {
+    return [...this.#currentLists().flatMap(({ elements }) => elements), ...this.#slow];
   }
 
   /** Whether the open connections are reason enough to use the element. */

@@ -68,7 +68,7 @@ interface Member extends PoolMember, Candidate<number> {}
  * What a pool user knows of one pool (the cache of RFC 5352 section 3.3). An element leaves the view in three ways:
  *
  * - A registrar omits it that has listed it during the same contact. So it has left the pool, or was drained.
- * - A registrar omits it that is not young, or says that it is out of service or has deregistered.
+ * - A registrar omits it that is not young, or says that it is slow, is out of service or has deregistered.
  * - It is unconfirmed, and fails or turns out to be replaced by another one at its address.
  *
  * So the view never shrinks while no registrar answers, however long that takes. While none of these members works, the view also offers
@@ -150,8 +150,7 @@ export class PoolView {
     const states = response.outOfService?.map(({ elementId, state }) => [elementId, state] as const);
     this.outOfService = states === undefined ? none : new Map(states);
     const youngUntilMs = contact.beganAtMs + youngRegistrarMs;
-    const unconfirmed =
-      nowMs < youngUntilMs ? this.#unconfirmedBeside(elements, response.withdrawn ?? [], contact) : [];
+    const unconfirmed = nowMs < youngUntilMs ? this.#unconfirmedBeside(elements, response, contact) : [];
     // RFC 5352 section 2.2.6: the default is round robin; the elements' own policies do not count.
     if (elements.length > 0) this.#policy = response.policy ?? { name: 'round-robin' };
     this.coverage.update(response);
@@ -266,7 +265,7 @@ export class PoolView {
     return [...this.#members, ...lastResorts];
   }
 
-  /** The last resorts that another registrar lists. */
+  /** The last resorts that a registrar names. */
   listedElsewhere(): readonly PoolElementParameter[] {
     return this.lastResorts(nobody).flatMap(({ element }) =>
       this.#lastResorts.isListed(element.elementId) ? element : [],
@@ -304,14 +303,18 @@ export class PoolView {
 
   #unconfirmedBeside(
     elements: readonly PoolElementParameter[],
-    withdrawn: readonly number[],
+    { withdrawn = [], slow = [] }: HandleResolutionResponse,
     contact: Contact,
   ): Member[] {
     const earlier = this.#members.filter(
       ({ standing }) => standing === 'unconfirmed' || contact !== this.#contact,
     );
     if (earlier.length === 0) return earlier;
-    const listed = new Set([...elements.flatMap(namesOf), ...this.outOfService.keys(), ...withdrawn]);
+    const listed = new Set([
+      ...[...elements, ...slow].flatMap(namesOf),
+      ...this.outOfService.keys(),
+      ...withdrawn,
+    ]);
     return earlier
       .filter(({ element }) => !namesOf(element).some((name) => listed.has(name)))
       .slice(0, this.#settings.maxElementsPerPool - elements.length)

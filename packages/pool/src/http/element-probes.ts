@@ -22,7 +22,7 @@ let elementCount = 0;
 
 /**
  * A server is ready when it has joined its pool, and until it leaves for good. Readiness steers rollouts, and the pool steers calls. So a
- * server stays ready without a registrar, and while it is sick or drained: one outage would otherwise make all servers unready at once.
+ * server stays ready without a registrar, and while it is slow, sick or drained: one outage would otherwise make all servers unready at once.
  */
 export function elementProbes(element: PoolElement, labels: Labels, facts: ElementFacts): Probed {
   const { pool, security, hasJoined, sessionMetrics, layer } = facts;
@@ -40,7 +40,7 @@ export function elementProbes(element: PoolElement, labels: Labels, facts: Eleme
   registry.add(
     'gauge',
     'state',
-    '1 for the state that it has: serving, sick, expired, drained or leaving',
+    '1 for the state that it has: serving, slow, sick, expired, drained or leaving',
     () => serverStates.map((each) => [{ state: each }, Number(each === state())]),
   );
   registry.add('gauge', 'registrar_connected', '1 while it has a registrar', () =>

@@ -38,7 +38,7 @@ export function addPoolMetrics(registry: MetricRegistry, { engine }: Pick<Regist
   registry.add(
     'gauge',
     'pool_elements',
-    'Servers of a pool that are serving, and that are drained',
+    'Servers of a pool that are serving or slow, and that are drained',
     ofPools((pool) => {
       const { size = 0, drainedCount = 0 } = pool ?? {};
       return [
@@ -50,7 +50,7 @@ export function addPoolMetrics(registry: MetricRegistry, { engine }: Pick<Regist
   registry.add(
     'gauge',
     'pool_servers',
-    'Servers of a pool by state: serving, sick, expired, drained or leaving',
+    'Servers of a pool by state: serving, slow, sick, expired, drained or leaving',
     ofPools((pool) => serverStates.map((state) => [{ state }, pool?.count(state) ?? 0])),
   );
   registry.add(

@@ -5,10 +5,12 @@ import type { ElementDescription, Labels, ServerStatus, ServiceState } from '@rs
 import { wrongArgument } from '../options/check-options.ts';
 import { serverLabels } from '../options/labels.ts';
 import type { Network } from '../network/network.ts';
+import type { Health } from './health-check.ts';
 import type { PoolElementOptions } from './pool-element-options.ts';
 import { invalidityText } from '../security/validity.ts';
 import type { ServedSession } from './served-session.ts';
 import { drainSessions } from './session-drain.ts';
+import { watchForHealthyServers } from './slow-server.ts';
 
 /** Default time for sessions to leave a server. */
 export const defaultDrainTimeoutMs = 10_000;
@@ -19,6 +21,7 @@ const busyPollMs = 100;
 interface Parts {
   readonly network: Network;
   readonly sessions: ReadonlySet<ServedSession>;
+  readonly elementId: () => number;
   /** Whether work goes on that no session stands for. */
   readonly isBusy: () => boolean;
   readonly onChange: (now: ElementDescription, before: ElementDescription) => void;
@@ -42,7 +45,7 @@ export class ElementService {
   #orderReason = startedDrainedReason;
   /** What keeps a draining element from being drained. */
   #remainder = '';
-  #sickness: string | undefined;
+  #health: Health = { state: 'healthy' };
   #isLeaving = false;
   #sessions: number | undefined;
   #callFigures: Partial<ElementDescription> = {};
@@ -50,6 +53,9 @@ export class ElementService {
   #showsCertificate = false;
   /** Calls off the drain of an element that is drained or sick. */
   #drain: AbortController | undefined;
+  /** Set while the element is slow, and accepts sessions. Calls off the handover of its sessions. */
+  #slowPeriod: AbortController | undefined;
+  #isHandingOver = false;
 
   /** @throws RSerPoolError invalid-argument for too many labels, or if nobody could resume an element that starts drained */
   constructor(options: PoolElementOptions, parts: Parts) {
@@ -73,14 +79,23 @@ export class ElementService {
     return serverStatus(this.description);
   }
 
-  /** Why the health check fails; undefined if it passes. */
+  get health(): Health {
+    return this.#health;
+  }
+
+  /** Why the health check says no; undefined if it does not. */
   get sickness(): string | undefined {
-    return this.#sickness;
+    return this.#health.state === 'sick' ? this.#health.reason : undefined;
+  }
+
+  /** Whether the element sends its sessions to other servers. */
+  get isDraining(): boolean {
+    return !this.acceptsSessions || this.#isHandingOver;
   }
 
   /** An expired server keeps its sessions and takes those who trust it, since no other server may be left. */
   get acceptsSessions(): boolean {
-    return this.#order === 'serving' && this.#sickness === undefined && !this.#isLeaving;
+    return this.#order === 'serving' && this.#health.state !== 'sick' && !this.#isLeaving;
   }
 
   holds(sessions: number): void {
@@ -98,8 +113,8 @@ export class ElementService {
     this.#update();
   }
 
-  checked(sickness: string | undefined): void {
-    this.#sickness = sickness;
+  checked(health: Health): void {
+    this.#health = health;
     this.#drainIfNeeded(sickDrainTimeoutMs);
     this.#update();
   }
@@ -107,6 +122,7 @@ export class ElementService {
   /** For good. The caller ends the sessions. */
   leave(): void {
     this.#isLeaving = true;
+    this.#watchIfSlow();
     this.#update();
   }
 
@@ -147,6 +163,7 @@ export class ElementService {
   #drainIfNeeded(defaultMs: number): void {
     const { network, sessions } = this.#parts;
     const { drainTimeoutMs = defaultMs } = this.#options;
+    this.#watchIfSlow();
     if (this.acceptsSessions) {
       this.#drain?.abort();
       this.#drain = undefined;
@@ -154,6 +171,28 @@ export class ElementService {
       this.#drain = new AbortController();
       this.emptied = drainSessions(network.host, sessions, drainTimeoutMs, this.#drain.signal);
     }
+  }
+
+  #watchIfSlow(): void {
+    const hasOwnSessions = this.#options.service === undefined;
+    if (this.#health.state !== 'slow' || !this.acceptsSessions || !hasOwnSessions) {
+      this.#slowPeriod?.abort();
+      this.#slowPeriod = undefined;
+    } else if (this.#slowPeriod === undefined) {
+      const { signal } = (this.#slowPeriod = new AbortController());
+      void watchForHealthyServers(this.#options, this.#parts.elementId, () => this.#handOver(signal), signal);
+    }
+  }
+
+  async #handOver(calledOff: AbortSignal): Promise<void> {
+    const { network, sessions } = this.#parts;
+    const { pool, drainTimeoutMs = sickDrainTimeoutMs } = this.#options;
+    if (sessions.size === 0) return;
+    const text = 'the health check times out, and another server is healthy, so the sessions move there';
+    network.host.log('info', 'sessions handed over', { text, pool });
+    this.#isHandingOver = true;
+    await drainSessions(network.host, sessions, drainTimeoutMs, calledOff);
+    this.#isHandingOver = false;
   }
 
   #update(): void {
@@ -169,13 +208,13 @@ export class ElementService {
     const unfit = [
       ...(this.#isLeaving ? (['leaving'] as const) : []),
       ...(expiry === undefined ? [] : (['expired'] as const)),
-      ...(this.#sickness === undefined ? [] : (['sick'] as const)),
+      ...(this.#health.state === 'sick' ? (['sick'] as const) : []),
     ].at(0);
     const reasons = [
       this.#order === 'serving' ? undefined : this.#orderReason,
       this.#order === 'draining' ? this.#remainder : undefined,
       expiry,
-      this.#sickness,
+      this.#health.state === 'healthy' ? undefined : this.#health.reason,
     ];
     const reason = this.#isLeaving ? 'it shuts down' : reasonText(reasons.filter(Boolean).join('; '));
     return {
@@ -184,6 +223,7 @@ export class ElementService {
       ...(this.#sessions !== undefined && { sessions: this.#sessions }),
       ...this.#callFigures,
       ...(unfit && { unfit }),
+      ...(this.#health.state === 'slow' && { check: 'slow' }),
       ...(reason !== '' && { reason }),
       ...(validity && { certificateExpiresAtMs: validity.untilMs }),
     };

@@ -1,6 +1,7 @@
 import { isIP } from 'node:net';
 import { addressesOf, isLoopback, isWildcard } from '@rserpool/pool-engine';
 import type { Place } from '@rserpool/pool-engine';
+import { sleep } from '@rserpool/runtime';
 import type { IpAddress, Transport } from '@rserpool/wire';
 import { addressText, lookUpHost, parseServiceAddress } from '../network/address.ts';
 import type { ServiceAddress } from '../network/address.ts';
@@ -11,8 +12,11 @@ import { portProblem, sourceAddressTo } from './port-probe.ts';
 import type { ServerAddress } from './port-probe.ts';
 import type { Whereabouts } from './registration.ts';
 
-/** Whether the server works at this address, or a text that says why it does not. */
-export type ServerCheck = (server: ServerAddress) => Promise<boolean | string>;
+/**
+ * Whether the server works at this address, or a text that says why it does not.
+ * @param signal aborted when nobody waits for the answer any more
+ */
+export type ServerCheck = (server: ServerAddress, signal: AbortSignal) => Promise<boolean | string>;
 
 const probeTimeoutMs = 1_000;
 const lookUpIntervalMs = 5_000;
@@ -27,8 +31,6 @@ const lookUpIntervalMs = 5_000;
  * The port is probed only while the address is in doubt, since some servers punish connections that say nothing.
  */
 export class ExistingServer {
-  /** Why the server cannot be in its pool; undefined if nothing is known against it. */
-  problem: string | undefined;
   readonly #service: ServiceAddress;
   readonly #registrars: readonly Place[];
   readonly #network: Network;
@@ -99,10 +101,14 @@ export class ExistingServer {
   }
 
   /**
-   * Whether the server belongs into its pool. One that has to move to another address does not, until it has left.
+   * Whether the server belongs into its pool, or why not. One that has to move to another address does not, until it has left.
    * @param registered what the element has last sent to a registrar
    */
-  async works(check: ServerCheck, registered: Transport | undefined): Promise<boolean> {
+  async works(
+    check: ServerCheck,
+    registered: Transport | undefined,
+    signal: AbortSignal,
+  ): Promise<true | string> {
     this.#followNames();
     const isChosenHere = this.#service.hosts.length === 0 && isLoopback(this.#asapAddress);
     const mustLook = this.#isInDoubt || this.#published === undefined || !this.#isOwn(this.#published);
@@ -115,19 +121,26 @@ export class ExistingServer {
         : undefined;
     if (loopback !== undefined) {
       this.#isInDoubt = true;
-      this.problem = `the server listens at ${this.#text(loopback)}, but not at ${this.#text(host)}, where clients would connect; let it listen there too`;
-      this.#log('warn', 'server not reachable', this.problem);
-      return false;
+      const problem = `the server listens at ${this.#text(loopback)}, but not at ${this.#text(host)}, where clients would connect; let it listen there too`;
+      this.#log('warn', 'server not reachable', problem);
+      return problem;
     }
     if (this.#published !== undefined && this.#published !== address) {
       this.#log('info', 'server moves', `from ${this.#text(this.#published)} to ${this.#text(address)}`);
-      this.problem = `the server moves to ${this.#text(address)}`;
-      return false;
+      return `the server moves to ${this.#text(address)}`;
     }
-    const result = await check({ host, port: this.#service.port });
-    this.problem =
-      typeof result === 'string' ? result : `the server at ${this.#text(host)} does not pass its check`;
-    return result === true;
+    const checking = check({ host, port: this.#service.port }, signal);
+    const result = await (this.#names === undefined
+      ? checking
+      : Promise.race([checking, this.#move(address, signal)]));
+    return result === false ? `the server at ${this.#text(host)} does not pass its check` : result;
+  }
+
+  /** Resolves when the name has left an address. A check of a dead host hangs, and must not delay the failover. */
+  async #move(from: IpAddress, signal: AbortSignal): Promise<string> {
+    while (this.#addresses[0] === from && (await sleep(probeTimeoutMs, true, { signal }).catch(() => false)))
+      this.#followNames();
+    return `the server moves to ${this.#text(this.#addresses[0] ?? '')}`;
   }
 
   /** Looks names up beside the checks, so that a slow or failing resolver leaves the server where it is. */
@@ -206,7 +219,10 @@ export class ExistingServer {
 
   async #isOpen(host: IpAddress): Promise<boolean> {
     const { protocol, port } = this.#service;
-    return protocol !== 'sctp' && (await portProblem(protocol, { host, port }, probeTimeoutMs)) === undefined;
+    return (
+      protocol !== 'sctp' &&
+      (await portProblem(protocol, { host, port }, { timeoutMs: probeTimeoutMs })) === undefined
+    );
   }
 
   #isOwn(address: IpAddress): boolean {

@@ -62,7 +62,8 @@ export interface PoolElementOptions
   readonly pool: string;
   /**
    * The start fails if no registrar has accepted the server after this time. Use Infinity for a server that may start before its registrar.
-   * Default: 5,000, or no limit if `signal` or `probes` is set.
+   * By default the start goes on for up to 60,000 while a registrar's port accepts connections without an answer, and as long again while
+   * the first health check has not answered. Default: 5,000, or no limit if `signal` or `probes` is set.
    */
   readonly timeoutMs?: number | undefined;
   /**
@@ -147,9 +148,10 @@ export interface PoolElementOptions
    */
   readonly service?: string | undefined;
   /**
-   * Tells whether this server works, for example whether its database answers. A check fails if the function returns false, throws, or
-   * takes longer than `healthCheckTimeoutMs`. After two failed checks in a row the server is sick: clients do not select it, and its
-   * sessions continue elsewhere until a check passes. Operators see the message of a thrown error. Default: no health check.
+   * Tells whether this server works, for example whether its database answers. A check fails if the function returns false or throws.
+   * After two failed checks in a row the server is sick: clients do not select it, and its sessions continue elsewhere until a check
+   * passes. A check that only times out, or throws after `healthCheckTimeoutMs`, makes the server slow instead, which keeps it as a last
+   * resort. So give the check no shorter timeout of its own. Operators see the message of a thrown error. Default: no health check.
    */
   readonly healthy?: (() => boolean | Promise<boolean>) | undefined;
   /**

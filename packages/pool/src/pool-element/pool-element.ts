@@ -29,7 +29,8 @@ import { elementVariables, withClientEnvironment } from '../options/environment.
 import { ExistingServer } from './existing-server.ts';
 import type { ServerCheck } from './existing-server.ts';
 import { Network } from '../network/network.ts';
-import { sicknesses } from './health-check.ts';
+import { checkOf, hasSaidNo, healthChanges, logSlowness } from './health-check.ts';
+import type { Check } from './health-check.ts';
 import { elementProbes } from '../http/element-probes.ts';
 import type { HttpServer } from '../http/http-server.ts';
 import { openProbes } from '../http/probe-endpoint.ts';
@@ -126,7 +127,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       host: network.host,
       poolHandle: poolHandle(options.pool),
       seal: layer.seal ?? elementSeal(options, () => network.security.stateKey),
-      isDraining: () => !this.#service.acceptsSessions,
+      isDraining: () => this.#service.isDraining,
       isSick: () => this.#service.sickness !== undefined,
       metrics: this.#metrics,
       // A stored token is an earlier cookie, which the history would refuse.
@@ -137,6 +138,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     this.#service = new ElementService(options, {
       network,
       sessions: this.#sessions.open,
+      elementId,
       isBusy: () => layer.isBusy(),
       onChange: (now, before) => this.#described(now, before),
     });
@@ -159,7 +161,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   /**
    * Starts a server of the message API, and resolves when a registrar has accepted it. The option `serve` is called for each session; if
    * it throws, only that session is aborted. If the promise rejects, nothing is left running. By default, the server drains on SIGTERM.
-   * @throws `RSerPoolError` with the code `no-registrar` if no registrar answers within `timeoutMs`; `timeout` if the health check does
+   * @throws `RSerPoolError` with the code `no-registrar` if no registrar answers in time (see `timeoutMs`); `timeout` if the health check does
    * not pass in that time; `registration-rejected`, for example if the pool has another policy; `listen-failed`, `access-denied`,
    * `aborted`, `invalid-argument`, `transport-unavailable` or `worker-failed`.
    * @example
@@ -231,7 +233,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
           onListening: (endpoint) => (element.#endpoint = endpoint),
           onTls: () => element.#service.listensWithTls(),
         });
-        await element.#join(() => where);
+        await element.#join(() => where, options.healthy && checkOf(options.healthy));
       } else {
         const server = await ExistingServer.find(service, options, registrars, network);
         // A text from `healthy` is a yes, unlike one from `check`.
@@ -240,7 +242,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
         element.#server = server;
         await element.#join(
           () => server.publish(),
-          () => server.works(works, element.#registration.state?.userTransport),
+          (signal) => server.works(works, element.#registration.state?.userTransport, signal),
         );
       }
     } catch (thrown) {
@@ -294,7 +296,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   }
 
   /**
-   * Whether the server gets work, and why not: `{ state, reason }`, where `state` is 'serving', 'sick', 'expired' (its certificate),
+   * Whether the server gets work, and why not: `{ state, reason }`, where `state` is 'serving', 'slow', 'sick', 'expired' (its certificate),
    * 'drained' or 'leaving'. The status does not say whether a registrar can be reached.
    */
   get status(): ServerStatus {
@@ -463,17 +465,18 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   }
 
   /** Resolves when the application works and a registrar knows it. Until it works, the element is listed as sick. */
-  async #join(where: () => Whereabouts, works = this.#options.healthy): Promise<void> {
+  async #join(where: () => Whereabouts, check: Check | undefined): Promise<void> {
     const { signal, timeoutMs = this.#probes === undefined ? timeoutMsBeside(signal) : Infinity } =
       this.#options;
-    if (works === undefined) await this.#registration.start(where());
+    if (check === undefined) await this.#registration.start(where());
     else {
       const healthy = deferred();
-      void this.#followHealth(works, where, healthy);
+      void this.#followHealth(check, where, healthy);
       await waitFor(this.#network.host, healthy.promise, {
         what: `element of pool '${this.#options.pool}'`,
         timeoutMs,
         signal,
+        isBusy: () => this.#options.timeoutMs === undefined && !hasSaidNo(this.#service.health),
         obstacle: () => ({
           code: ErrorCode.timeout,
           event: 'not healthy',
@@ -485,20 +488,17 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   }
 
   /** @param healthy resolved when the application first works */
-  async #followHealth(
-    works: () => boolean | Promise<boolean>,
-    where: () => Whereabouts,
-    healthy: Deferred<void>,
-  ): Promise<void> {
+  async #followHealth(check: Check, where: () => Whereabouts, healthy: Deferred<void>): Promise<void> {
     const { host } = this.#network;
-    const whyNot = (): string => this.#server?.problem ?? "option 'healthy' says no";
-    for await (const sickness of sicknesses({ works, whyNot, host, signal: this.signal }, this.#options)) {
+    for await (const health of healthChanges({ check, host, signal: this.signal }, this.#options)) {
+      const sickness = health.state === 'sick' ? health.reason : undefined;
+      logSlowness(host, this.#options.pool, health, this.#service.health);
       const isFirst = this.#registration.state === undefined;
       const wasHealthy = !isFirst && this.#service.sickness === undefined;
       // An existing server may come back at another address.
       if (sickness === undefined)
         this.#registration.describe(this.#service.description, where().userTransport);
-      this.#service.checked(sickness);
+      this.#service.checked(health);
       const starting = isFirst ? this.#registration.start(where()) : undefined;
       if (sickness === undefined) healthy.resolve();
       else this.#server?.withdrawn();

@@ -10,6 +10,9 @@ export interface ServerAddress {
   readonly port: number;
 }
 
+/** What ends the wait for a TCP connection. */
+type ConnectLimit = { readonly timeoutMs: number } | { readonly signal: AbortSignal };
+
 /** An answer to a datagram that nobody takes comes at once on one machine. */
 const refusalMs = 100;
 
@@ -17,22 +20,22 @@ const refusalMs = 100;
 export async function portProblem(
   protocol: 'tcp' | 'udp',
   server: ServerAddress,
-  timeoutMs: number,
+  limit: ConnectLimit,
 ): Promise<string | undefined> {
-  const cause = await (protocol === 'tcp' ? tcpProblem(server, timeoutMs) : udpProblem(server));
+  const cause = await (protocol === 'tcp' ? tcpProblem(server, limit) : udpProblem(server));
   const address = addressText({ addresses: [server.host], port: server.port });
   return cause === undefined ? undefined : `${protocol}://${address} is not open (${cause})`;
 }
 
-function tcpProblem({ host, port }: ServerAddress, timeoutMs: number): Promise<string | undefined> {
+function tcpProblem({ host, port }: ServerAddress, limit: ConnectLimit): Promise<string | undefined> {
   return new Promise((resolve) => {
-    const socket = connect({ host, port, timeout: timeoutMs });
+    const socket = connect({ host, port, ...('signal' in limit ? limit : { timeout: limit.timeoutMs }) });
     const end = (cause?: string): void => {
       socket.destroy();
       resolve(cause);
     };
     socket.once('connect', () => end());
-    socket.once('timeout', () => end(`no answer within ${timeoutMs} ms`));
+    socket.once('timeout', () => end(`no answer within ${socket.timeout ?? 0} ms`));
     socket.on('error', (error) => end(codeOf(error)));
   });
 }

@@ -35,10 +35,10 @@ function userLike(element: OrUndefined<ClientOptions>, options: PoolUserOptions 
 }
 
 /** One that finds only servers with the labels that the element was given: its clients may have chosen it for its zone or version. */
-export function userOfEquals(element: PoolElementOptions): PoolUser {
+export function userOfEquals(element: PoolElementOptions, options: PoolUserOptions = {}): PoolUser {
   const { labels = {} } = withClientEnvironment(element, elementVariables);
   const shared = Object.entries(labels).filter(([name]) => name !== 'host');
-  return userLike(element, { requireLabels: Object.fromEntries(shared), withLabels: true });
+  return userLike(element, { requireLabels: Object.fromEntries(shared), withLabels: true, ...options });
 }
 
 /**

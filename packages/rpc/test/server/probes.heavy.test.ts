@@ -81,6 +81,30 @@ test('a server that is sick from its start is not ready, and one that falls sick
   expect(await counted()).toMatch(/pool_elements{pool="TestPool",state="serving".*} 0/);
 });
 
+test('a server whose check only times out stays ready, answers calls, and is counted as slow', async () => {
+  const registrar = await startRegistrar({ timers: {}, probes: anyPort });
+  const registrars = [registrar.asapAddress];
+  let answer = Promise.resolve(true);
+  const handlers = { ping: () => 'pong' };
+  const checks = { healthy: () => answer, healthCheckIntervalMs: 5, healthCheckTimeoutMs: 20 };
+  const server = await serve('orders', handlers, {
+    ...checks,
+    methods: ['ping'],
+    registrars,
+    probes: anyPort,
+    log: silent,
+  });
+  onTestFinished(() => server.abort());
+  answer = deferred<boolean>().promise;
+  const counted = () => get(registrar.probesAddress, '/metrics');
+  await until(async () => expect(await counted()).toMatch(/pool_servers{pool="orders",state="slow".*} 1/));
+  expect(await counted()).toMatch(/pool_elements{pool="orders",state="serving".*} 1/); // no alert for a vanished pool
+  expect(await get(server.probesAddress, '/readyz')).toBe('200 slow');
+  const orders = connect<typeof handlers>('orders', { registrars, timeoutMs: 60_000 });
+  onTestFinished(() => orders.close());
+  expect(await orders.ping()).toBe('pong');
+});
+
 test('a server that starts drained is ready, since it has joined', async () => {
   const options = { ...element, probes: anyPort, allowDrain: true, startDrained: true };
   const server = await startElement([await startRegistrar({ timers: {} })], options);

@@ -10,9 +10,11 @@ import type { Line } from './probe-lines.ts';
 
 /** A SIP server that has answered before has this time to answer `rserpool sara node`. */
 const answerLimitMs = 1_000;
+/** A check that takes longer has missed an answer. That of a server without OPTIONS waits for one in vain, and is still in time. */
+export const sipCheckTimeoutMs = 1.5 * answerLimitMs;
 const lookAgainMs = 500;
 
-type Outcome = 'answer' | 'silence' | 'closed';
+type Outcome = 'answer' | 'silence' | 'unreachable' | 'closed';
 
 /** @throws Error if this machine lacks the descriptors or memory to ask */
 async function askOnce(server: SipAddress): Promise<Outcome> {
@@ -24,7 +26,7 @@ async function askOnce(server: SipAddress): Promise<Outcome> {
       line = openLine(server, server.transport === undefined ? questions.sip : undefined, {
         onAnswer: () => resolve('answer'),
         onClosed: () => resolve('closed'),
-        onFailure: (error) => (isShortage(error) ? reject(error) : resolve('silence')),
+        onFailure: (error) => (isShortage(error) ? reject(error) : resolve('unreachable')),
       });
     });
   } finally {
@@ -35,17 +37,22 @@ async function askOnce(server: SipAddress): Promise<Outcome> {
 
 /**
  * How to see whether a server works: its port is open, and over UDP it answers OPTIONS, unless it never does. To be called again and again.
- * While this process cannot open a socket, the last result stands.
+ * While this process cannot open a socket, the last result stands. A silent server may only be busy, so the check goes on asking it
+ * until the signal is aborted.
  */
-export function sipServerCheck(server: SipAddress, log: Log = silent): () => Promise<boolean> {
+export function sipServerCheck(
+  server: SipAddress,
+  log: Log = silent,
+): (signal: AbortSignal) => Promise<boolean> {
   const problems = new ProblemLog(log, 'check the server');
   let mustAnswer = server.transport !== undefined;
   let works = false;
-  return async () => {
+  return async (signal) => {
     try {
-      const outcome = await askOnce(server);
+      let outcome = await askOnce(server);
+      while (outcome === 'silence' && mustAnswer && !signal.aborted) outcome = await askOnce(server);
       mustAnswer ||= outcome === 'answer';
-      works = outcome === 'answer' || (outcome === 'silence' && !mustAnswer);
+      works = outcome === 'answer' || (outcome !== 'closed' && !mustAnswer);
       problems.onSuccess();
     } catch (error) {
       problems.onFailure(error);
@@ -70,8 +77,10 @@ export async function findLocalServer(
     try {
       const own = ownAddresses();
       const results = await Promise.all(own.map(({ address }) => askOnce({ ...service, host: address })));
-      const wanted = results.includes('answer') || service.transport !== undefined ? 'answer' : 'silence';
-      const open = own.filter((_address, index) => results[index] === wanted);
+      const mustAnswer = results.includes('answer') || service.transport !== undefined;
+      const open = own.filter((_address, index) =>
+        mustAnswer ? results[index] === 'answer' : results[index] !== 'closed',
+      );
       if (open.length > 0 && own.every((each) => each.family === 'IPv6' || open.includes(each)))
         return undefined;
       // A server that opens its port during one look seems to listen at only some addresses, so a second look must agree.

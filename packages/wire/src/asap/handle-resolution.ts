@@ -7,7 +7,7 @@ import { ParameterType } from '../parameters/parameter-type.ts';
 import type { ParameterWriter } from '../parameters/parameter-writer.ts';
 import { readPolicy, writePolicy } from '../parameters/policy.ts';
 import type { Policy } from '../parameters/policy-table.ts';
-import { readPoolElement, writePoolElement } from '../parameters/pool-element.ts';
+import { readPoolElement, writeElementValue, writePoolElement } from '../parameters/pool-element.ts';
 import type { PoolElementParameter } from '../parameters/pool-element.ts';
 import { readPoolHandle, writePoolHandle } from '../parameters/pool-handle.ts';
 import type { PoolHandle } from '../parameters/pool-handle.ts';
@@ -47,7 +47,7 @@ export interface HandleResolution {
   readonly selector?: LabelSelector;
   /** L bit, an extension: list elements with their descriptions. */
   readonly wantsLabels?: boolean;
-  /** W bit, an extension: asks for {@link HandleResolutionResponse.withdrawn}. */
+  /** W bit, an extension: asks for {@link HandleResolutionResponse.withdrawn} and {@link HandleResolutionResponse.slow}. */
   readonly wantsWithdrawn?: boolean;
   /** P bit, an extension: the sender follows the whole pool, and understands {@link HandleResolutionResponse.extent}. */
   readonly wantsWholePool?: boolean;
@@ -141,6 +141,8 @@ export interface HandleResolutionResponse {
    * have only lost contact with. It comes with negative responses, and with those to a request for all elements.
    */
   readonly withdrawn?: readonly number[];
+  /** Extension, in the same responses: elements that are not listed because they are slow. They are last resorts. */
+  readonly slow?: readonly PoolElementParameter[];
   /**
    * E bits, an extension, in positive responses to the P bit. 'continued': the next message has more elements of this answer. The last
    * message has the answer's other parameters, and says whether the list is 'whole', or a limit has 'truncated' it.
@@ -162,11 +164,15 @@ export function readHandleResolutionResponse(reader: ParameterReader): HandleRes
   let preferredCount: number | null = null;
   let outOfService: readonly OutOfService[] | null = null;
   let withdrawn: readonly number[] | null = null;
+  let slow: PoolElementParameter[] | undefined;
   const elements: PoolElementParameter[] = [];
   while (reader.enter()) {
     if (reader.type === ParameterType.poolElement) {
       const element = readPoolElement(reader);
       if (element !== null) elements.push(element);
+    } else if (reader.type === ParameterType.slowElement) {
+      const element = readPoolElement(reader);
+      if (element !== null) (slow ??= []).push(element);
     } else if (reader.type === ParameterType.poolHandle) poolHandle = reader.once(poolHandle, readPoolHandle);
     else if (reader.type === ParameterType.policy) policy = reader.once(policy, readPolicy);
     else if (reader.type === ParameterType.operationError) causes = reader.once(causes, readOperationError);
@@ -189,6 +195,7 @@ export function readHandleResolutionResponse(reader: ParameterReader): HandleRes
   if (preferredCount !== null) response.preferredCount = preferredCount;
   if (outOfService !== null) response.outOfService = outOfService;
   if (withdrawn !== null) response.withdrawn = withdrawn;
+  if (slow !== undefined) response.slow = slow;
   const extent = extents[reader.flags >> extentShift];
   if (extent !== undefined) response.extent = extent;
   return response;
@@ -204,10 +211,18 @@ export function writeHandleResolutionResponse(
     writeItems(writer, ParameterType.preferredCount, message.preferredCount);
   if (message.outOfService !== undefined) writeOutOfService(writer, message.outOfService);
   if (message.withdrawn !== undefined) writeWithdrawn(writer, message.withdrawn);
+  if (message.slow !== undefined) for (const element of message.slow) writeSlowElement(writer, element);
   writePoolHandle(writer, message.poolHandle);
   if (message.policy !== undefined) writePolicy(writer, message.policy);
   for (const element of message.elements) writePoolElement(writer, element);
   if (message.causes.length > 0) writeOperationError(writer, message.causes);
+}
+
+function writeSlowElement(writer: ParameterWriter, element: PoolElementParameter): void {
+  const start = writer.begin(ParameterType.slowElement);
+  writeElementValue(writer, element);
+  writer.pad();
+  writer.end(start);
 }
 
 function readWithdrawn(reader: ParameterReader): readonly number[] {

@@ -26,7 +26,9 @@ export interface ElementDescription {
   readonly state?: ServiceState;
   /** Why the element itself wants no work, whatever operators say. A registrar's list of pools, and its counts, leave such an element out. */
   readonly unfit?: 'sick' | 'expired' | 'leaving';
-  /** Why it is drained or unfit, in at most 200 bytes. */
+  /** Its health check times out, so it is a last resort. Registrars that skip this line select it like any other element. */
+  readonly check?: 'slow';
+  /** Why it is drained, unfit or slow, in at most 200 bytes. */
   readonly reason?: string;
   /** About how many sessions of `serve` it holds. */
   readonly sessions?: number;
@@ -76,6 +78,7 @@ export const descriptionParameter = new TextParameter<ElementDescription>(
       owner,
       state: stateText,
       unfit: unfitText,
+      check,
       reason,
       sessions = '',
       messageSessions = '',
@@ -91,6 +94,7 @@ export const descriptionParameter = new TextParameter<ElementDescription>(
       ...(owner !== undefined && { owner }),
       ...(state && { state }),
       ...(unfit && { unfit }),
+      ...(check === 'slow' && { check }),
       ...(reason !== undefined && { reason: reasonText(reason) }),
       ...(/^\d{1,9}$/.test(sessions) && { sessions: Number(sessions) }),
       ...(/^\d{1,9}$/.test(messageSessions) && { messageSessions: Number(messageSessions) }),

@@ -30,6 +30,7 @@ export const ParameterType = {
   stateChecksum: 0x8048,
   withdrawn: 0x8049,
   sessionCount: 0x804a,
+  slowElement: 0x804b,
 } as const;
 
 const names = [
@@ -64,6 +65,7 @@ const extensionNames = new Map<number, string>([
   [ParameterType.outOfService, 'Out of Service'],
   [ParameterType.stateChecksum, 'State Checksum'],
   [ParameterType.withdrawn, 'Withdrawn Elements'],
+  [ParameterType.slowElement, 'Slow Element'],
 ]);
 
 /** Whether RFC 5354 defines the type. Action bits do not apply to such types. */

@@ -4,22 +4,24 @@ import type { ParameterReader } from './parameter-reader.ts';
 import { ParameterType } from './parameter-type.ts';
 import type { ParameterWriter } from './parameter-writer.ts';
 
-/** The position of a state is its number in messages. */
-export const serverStates = ['serving', 'sick', 'expired', 'drained', 'leaving'] as const;
+export const serverStates = ['serving', 'slow', 'sick', 'expired', 'drained', 'leaving'] as const;
+
+const numberedStates = ['serving', 'sick', 'expired', 'drained', 'leaving'] as const;
 
 /**
- * Only a server that is 'serving' is selected.
+ * Only a server that is 'serving' or 'slow' is selected.
  *
- * - sick: its health check fails.
+ * - slow: its health check times out. It gets new work only while no server that is 'serving' can take it.
+ * - sick: its health check says no.
  * - expired: clients refuse its certificate.
  * - drained: an operator has taken it out of service, or it has started so.
  * - leaving: it shuts down, and finishes its sessions.
  */
-export type ServerState = 'serving' | 'sick' | 'expired' | 'drained' | 'leaving';
+export type ServerState = 'serving' | 'slow' | 'sick' | 'expired' | 'drained' | 'leaving';
 
 /** Whether a server gets work, and why not. */
 export interface ServerStatus {
-  /** The server's state. If several apply, the order of precedence is leaving, drained, expired and sick. */
+  /** The server's state. If several apply, the order of precedence is leaving, drained, expired, sick and slow. */
   readonly state: ServerState;
   /** One line of at most 200 bytes, which the server has written; empty if it is serving. */
   readonly reason: string;
@@ -34,7 +36,18 @@ const maxReasonBytes = 200;
 export function serverStateOf(description: ElementDescription | undefined): ServerState {
   if (description === undefined) return 'serving';
   const { state = 'serving', unfit = 'serving' } = description;
-  return state === 'serving' || unfit === 'leaving' ? unfit : 'drained';
+  if (state !== 'serving' && unfit !== 'leaving') return 'drained';
+  return unfit === 'serving' && description.check === 'slow' ? 'slow' : unfit;
+}
+
+/** Whether a server in this state may be selected, if only as a last resort. */
+export function takesWork(state: ServerState): state is 'serving' | 'slow' {
+  return state === 'serving' || state === 'slow';
+}
+
+/** The number of a state in messages and checksums. A slow server counts as serving, as it does for peers that do not know that state. */
+export function serverStateNumber(state: ServerState): number {
+  return state === 'slow' ? 0 : numberedStates.indexOf(state);
 }
 
 /** The state of the server with this description, and its reason. */
@@ -52,7 +65,7 @@ export function reasonText(text: string): string {
 /** A server that a registrar lists, but does not select. */
 export interface OutOfService {
   readonly elementId: number;
-  readonly state: Exclude<ServerState, 'serving'>;
+  readonly state: Exclude<ServerState, 'serving' | 'slow'>;
 }
 
 /** Reads pairs of 32-bit numbers: a PE identifier and its state. States of later versions are left out. */
@@ -60,7 +73,7 @@ export function readOutOfService(reader: ParameterReader): readonly OutOfService
   const servers: OutOfService[] = [];
   while (reader.remaining >= 8) {
     const elementId = reader.u32();
-    const state = serverStates[reader.u32()];
+    const state = numberedStates[reader.u32()];
     if (state !== undefined && state !== 'serving') servers.push({ elementId, state });
   }
   return servers;
@@ -70,7 +83,7 @@ export function writeOutOfService(writer: ParameterWriter, servers: readonly Out
   const start = writer.begin(ParameterType.outOfService);
   for (const { elementId, state } of servers) {
     writer.u32(elementId);
-    writer.u32(serverStates.indexOf(state));
+    writer.u32(serverStateNumber(state));
   }
   writer.end(start);
 }

@@ -79,6 +79,7 @@ export function asapMessages(profile: Profile): Arbitraries {
       fc.record({ ...resolution, elements, causes: fc.constant([]) }),
       fc.record({ ...resolution, elements, preferredCount: fc.nat(), causes: fc.constant([]) }),
       fc.record({ ...resolution, elements, outOfService, causes: fc.constant([]) }),
+      fc.record({ ...resolution, elements, slow: elements, causes: fc.constant([]) }),
       fc.record({ ...resolution, elements, withdrawn: fc.array(u32()), causes: fc.constant([]) }),
       fc.record({
         ...resolution,

@@ -15,6 +15,7 @@ export const description = fc.record(
     owner: line,
     state: fc.constantFrom('serving', 'draining', 'drained'),
     unfit: fc.constantFrom('sick', 'expired', 'leaving'),
+    check: fc.constant('slow'),
     reason: fc.string({ unit: 'binary' }).map(reasonText),
     sessions: fc.nat(1_000_000),
     errorPercent: fc.nat(100),

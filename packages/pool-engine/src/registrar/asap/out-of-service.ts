@@ -1,4 +1,4 @@
-import { hasLabels, serverStateOf, serverStates } from '@rserpool/wire';
+import { hasLabels, serverStateOf, serverStates, takesWork } from '@rserpool/wire';
 import type { HandleResolution, OutOfService } from '@rserpool/wire';
 import type { Pool } from '../../handlespace/pool.ts';
 
@@ -10,7 +10,7 @@ export function outOfServiceFor(pool: Pool, { selector }: HandleResolution): rea
   const servers: OutOfService[] = [];
   for (const { elementId, description } of pool.outOfService) {
     const state = serverStateOf(description);
-    if (state === 'serving' || !hasLabels(description?.labels, selector?.required ?? {})) continue;
+    if (takesWork(state) || !hasLabels(description?.labels, selector?.required ?? {})) continue;
     if (servers.push({ elementId, state }) === maxNamedServers) break;
   }
   return servers;

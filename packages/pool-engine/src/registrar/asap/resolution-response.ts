@@ -4,7 +4,7 @@ import type {
   PoolElementParameter,
   PoolHandle,
 } from '@rserpool/wire';
-import { CauseCode, descriptionSizeBytes, hasLabels, poolHandleText, textBytes } from '@rserpool/wire';
+import { CauseCode, hasLabels, poolHandleText, textBytes } from '@rserpool/wire';
 import {
   elementWithoutLoopback,
   hasLoopback,
@@ -12,18 +12,20 @@ import {
   withoutLoopback,
 } from '../../access/loopback.ts';
 import type { Element } from '../../handlespace/element.ts';
-import { isInService, isUnfit } from '../../handlespace/pool.ts';
+import { isInService, isSlow, isUnfit } from '../../handlespace/pool.ts';
 import type { Pool } from '../../handlespace/pool.ts';
 import { policyFailureCause } from '../../policies/failure-cause.ts';
-import { elementBytes } from '../message-size.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import type { AsapLink } from './asap-link.ts';
 import { isSameMachine, machineAt, machineOfElement } from './machines.ts';
 import { outOfServiceFor, outOfServiceText } from './out-of-service.ts';
-import { answerRoomBytes, elementIdBytes, itemLimit, reportTruncation } from './whole-lists.ts';
+import { answerRoomBytes, itemLimit, lastPartBytes, listedBytes, reportTruncation } from './whole-lists.ts';
 
 /** How often a policy is asked again because its first choice is out of the client's reach. */
 const maxSkippedTurns = 8;
+
+/** Room for the slow elements that an answer names beside its list: over 100 with one address each. */
+const slowElementsBytes = 12_000;
 
 /** Pools whose loopback elements the log has named. */
 const reportedPools = new WeakSet<Pool>();
@@ -50,26 +52,24 @@ export function resolutionResponse(
   const { handlespace } = core;
   const elements: PoolElementParameter[] = [];
   let roomBytes = answerRoomBytes(core.settings, request);
-  const { poolHandle, wantsLabels = false } = request;
+  const { poolHandle } = request;
   const pool = handlespace.pool(poolHandle);
   const failures = pool?.policyFailures;
-  const { elements: selected, preferredCount, hasWithheld } = reachableSelection(core, link, request);
+  const { elements: selected, preferredCount, hasWithheld } = selectionFor(core, link, request);
+  const isComplete = request.items === Infinity || selected.length === 0;
+  const namesOmitted = request.wantsWithdrawn === true && isComplete;
+  const slow = namesOmitted ? slowBeside(core, link, request, selected) : undefined;
   if (pool !== undefined && pool.policyFailures !== failures)
     return {
       ...negativeResponse(poolHandle, CauseCode.unspecified),
       causes: [policyFailureCause(pool.policyName)],
     };
-  const isComplete = request.items === Infinity || selected.length === 0;
-  const withdrawn =
-    request.wantsWithdrawn === true && isComplete ? core.withdrawals.of(poolHandle) : undefined;
-  roomBytes -= (withdrawn?.length ?? 0) * elementIdBytes;
+  const withdrawn = namesOmitted ? core.withdrawals.of(poolHandle) : undefined;
+  roomBytes -= lastPartBytes(withdrawn, slow);
   for (const element of others.length === 0 ? selected : joined(selected, others)) {
-    const description = wantsLabels ? element.description : undefined;
-    const whole = handlespace.toUserView(element);
-    const view = isLoopbackElsewhere(core, link, element) ? elementWithoutLoopback(whole) : whole;
-    if (view === undefined) continue;
-    const parameter = description === undefined ? view : { ...view, description };
-    roomBytes -= elementBytes(parameter) + descriptionSizeBytes(description);
+    const parameter = parameterFor(core, link, request, element);
+    if (parameter === undefined) continue;
+    roomBytes -= listedBytes(parameter);
     if (roomBytes < 0) break;
     elements.push(parameter);
   }
@@ -87,12 +87,48 @@ export function resolutionResponse(
     response = { type, subscribed: false, poolHandle, policy, elements, causes: [] };
   else response = { type, subscribed: false, poolHandle, policy, elements, causes: [], preferredCount };
   if (pool !== undefined && policy !== undefined && request.wantsWholePool === true) {
-    const isTruncated = roomBytes < 0 || exceedsItems(core, link, request, pool, selected.length);
+    const isTruncated = roomBytes < 0 || exceedsItems(core, link, request, pool, selected);
     if (isTruncated) reportTruncation(core, link, pool, elements.length);
     response = { ...response, extent: isTruncated ? 'truncated' : 'whole' };
   }
   if (withdrawn !== undefined) response = { ...response, withdrawn };
+  if (slow !== undefined) response = { ...response, slow };
   return request.subscribe && outOfService.length > 0 ? { ...response, outOfService } : response;
+}
+
+/** An element as this client sees it; undefined if the client can reach none of its addresses. */
+function parameterFor(
+  core: RegistrarCore,
+  link: AsapLink,
+  { wantsLabels }: HandleResolution,
+  element: Element,
+): PoolElementParameter | undefined {
+  const description = wantsLabels === true ? element.description : undefined;
+  const whole = core.handlespace.toUserView(element);
+  const view = isLoopbackElsewhere(core, link, element) ? elementWithoutLoopback(whole) : whole;
+  return view === undefined || description === undefined ? view : { ...view, description };
+}
+
+/** The slow elements that a selection of serving ones has passed over, for a client that fails with those. */
+function slowBeside(
+  core: RegistrarCore,
+  link: AsapLink,
+  request: HandleResolution,
+  selected: readonly Element[],
+): readonly PoolElementParameter[] | undefined {
+  if (selected[0] === undefined || isSlow(selected[0])) return undefined;
+  const slow = core.handlespace.selectSlow(request.poolHandle, itemsFor(core, request), request.selector);
+  if (slow === undefined) return undefined;
+  const parameters: PoolElementParameter[] = [];
+  let usedBytes = 0;
+  for (const element of slow.elements) {
+    const parameter = parameterFor(core, link, request, element);
+    if (parameter === undefined) continue;
+    usedBytes += listedBytes(parameter);
+    if (usedBytes > slowElementsBytes) break;
+    parameters.push(parameter);
+  }
+  return parameters.length === 0 ? undefined : parameters;
 }
 
 /** A registrar that is cut off from its peers by a refusal cannot tell whether a pool exists. */
@@ -114,28 +150,52 @@ function exceedsItems(
   link: AsapLink,
   request: HandleResolution,
   pool: Pool,
-  selectedCount: number,
+  selected: readonly Element[],
 ): boolean {
-  if (selectedCount < itemsFor(core, request)) return false;
+  if (selected.length < itemsFor(core, request)) return false;
+  const listsSlow = selected.some(isSlow);
   const required = request.selector?.required ?? {};
   let usableCount = 0;
   for (const element of pool.elements()) {
-    const isWanted = isInService(element) && hasLabels(element.description?.labels, required);
+    const isWanted =
+      isInService(element) &&
+      isSlow(element) === listsSlow &&
+      hasLabels(element.description?.labels, required);
     if (isWanted && !isOutOfReach(core, link, element)) usableCount++;
-    if (usableCount > selectedCount) return true;
+    if (usableCount > selected.length) return true;
   }
   return false;
 }
 
-/** What the pool's policy selects among the elements that the client can reach. */
-function reachableSelection(core: RegistrarCore, link: AsapLink, request: HandleResolution): Selection {
+/** Serving elements, or else slow ones. So even a client that knows nothing of slow elements uses them only as a last resort. */
+function selectionFor(core: RegistrarCore, link: AsapLink, request: HandleResolution): Selection {
   const { handlespace } = core;
   const { poolHandle, selector } = request;
   const items = itemsFor(core, request);
-  const select = (count: number): Selection =>
-    (selector && handlespace.selectLabelled(poolHandle, count, selector)) ?? {
-      elements: handlespace.select(poolHandle, count),
-    };
+  const serving = reachableSelection(
+    core,
+    link,
+    items,
+    (count) =>
+      (selector && handlespace.selectLabelled(poolHandle, count, selector)) ?? {
+        elements: handlespace.select(poolHandle, count),
+      },
+  );
+  if (serving.elements.length > 0) return serving;
+  const slow = reachableSelection(core, link, items, (count) => {
+    const selection = handlespace.selectSlow(poolHandle, count, selector);
+    return (selector && selection) ?? { elements: selection?.elements ?? [] };
+  });
+  return slow.elements.length > 0 || slow.hasWithheld === true ? slow : serving;
+}
+
+/** What the pool's policy selects among the elements that the client can reach. */
+function reachableSelection(
+  core: RegistrarCore,
+  link: AsapLink,
+  items: number,
+  select: (count: number) => Selection,
+): Selection {
   const isWithheld = (element: Element | undefined): boolean =>
     element !== undefined && isOutOfReach(core, link, element);
   let selection = select(items);

@@ -1,8 +1,7 @@
-import { CauseCode } from '@rserpool/wire';
+import { CauseCode, serverStateOf } from '@rserpool/wire';
 import type { HandleResolution, HandleResolutionResponse } from '@rserpool/wire';
 import type { Element } from '../../handlespace/element.ts';
 import type { Pool } from '../../handlespace/pool.ts';
-import { isInService } from '../../handlespace/pool.ts';
 import { spreadOverAddresses } from '../../handlespace/spread.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import type { AsapLink } from './asap-link.ts';
@@ -65,7 +64,9 @@ export class Resolutions {
     return spread.elements
       .slice(0, count)
       .filter(
-        (element) => handlespace.find(poolHandle, element.elementId) === element && isInService(element),
+        (element) =>
+          handlespace.find(poolHandle, element.elementId) === element &&
+          serverStateOf(element.description) === 'serving',
       );
   }
 

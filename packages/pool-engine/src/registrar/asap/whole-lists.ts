@@ -6,7 +6,7 @@ import type { RegistrarCore } from '../registrar-core.ts';
 import type { RegistrarSettings } from '../registrar-options.ts';
 import type { AsapLink } from './asap-link.ts';
 
-export const elementIdBytes = 4;
+const elementIdBytes = 4;
 
 /** Pools whose truncated list the log has named. */
 const reportedPools = new WeakSet<Pool>();
@@ -23,18 +23,32 @@ export function answerRoomBytes({ limits }: RegistrarSettings, { wantsWholePool 
   return elementBytesPerMessage * Math.max(1, Math.floor(allowedBytes / maxMessageBytes));
 }
 
+/** The most room that an element takes in an answer. */
+export function listedBytes(element: PoolElementParameter): number {
+  return elementBytes(element) + descriptionSizeBytes(element.description);
+}
+
+/** The room that the last message of an answer needs beside its list. */
+export function lastPartBytes(
+  withdrawn: readonly number[] | undefined,
+  slow: readonly PoolElementParameter[] | undefined,
+): number {
+  const slowBytes = slow?.reduce((sum, element) => sum + listedBytes(element), 0) ?? 0;
+  return (withdrawn?.length ?? 0) * elementIdBytes + slowBytes;
+}
+
 /**
  * Sends an answer, in several messages if it is too large for one. The parts follow each other directly, so they show the pool at one
  * moment, and the registrar keeps no state for them.
  */
 export function sendAnswer(link: AsapLink, response: HandleResolutionResponse): void {
   if (response.extent === undefined) return link.send(response);
-  const { type, subscribed, poolHandle, causes, withdrawn = [] } = response;
-  const roomBytes = elementBytesPerMessage - withdrawn.length * elementIdBytes;
+  const { type, subscribed, poolHandle, causes, withdrawn, slow } = response;
+  const roomBytes = elementBytesPerMessage - lastPartBytes(withdrawn, slow);
   let elements: PoolElementParameter[] = [];
   let usedBytes = 0;
   for (const element of response.elements) {
-    const sizeBytes = elementBytes(element) + descriptionSizeBytes(element.description);
+    const sizeBytes = listedBytes(element);
     if (usedBytes + sizeBytes > roomBytes && elements.length > 0) {
       link.send({ type, subscribed, poolHandle, elements, causes, extent: 'continued' });
       elements = [];
