@@ -5,6 +5,7 @@ const engine = 'session/commits/commit-session-engine.ts';
 const failures = 'session/commits/commit-failures.ts';
 const link = 'session/commits/commit-link.ts';
 const log = 'session/commits/commit-log.ts';
+const losses = 'session/commits/commit-losses.ts';
 const resealed = 'session/cookies/resealed-cookie.ts';
 const server = 'session/commits/served-commit-session.ts';
 
@@ -135,6 +136,34 @@ export const commitMutations: readonly Mutation[] = [
     file: engine,
     from: 'if (this.#quarantine.isExhausted) this.#giveUpWork();',
     to: '',
+  },
+  {
+    name: 'session-at-spared-server',
+    broken: 'a session goes to the spared server',
+    file: engine,
+    from: 'spared: () => this.#quarantine.spared,',
+    to: '',
+  },
+  {
+    name: 'job-resumed-forever',
+    broken: 'only uncommitted messages count as work',
+    file: losses,
+    from: '(visit.reportsIdle && !isIdle)',
+    to: 'false',
+  },
+  {
+    name: 'any-commit-restarts-count',
+    broken: 'a commit that only repeats the way to a crash restarts the count',
+    file: losses,
+    from: 'this.#suspectCount === 0 || isInBacklog',
+    to: 'true',
+  },
+  {
+    name: 'idle-session-blamed',
+    broken: "an idle session gives up after other sessions' crashes",
+    file: engine,
+    from: 'this.#losses.onIdle()',
+    to: 'undefined',
   },
   {
     name: 'drain-counts-as-failure',

@@ -7,11 +7,13 @@ import type { ClientKind } from './chain-client.ts';
 import { chainService } from './chain-service.ts';
 import { noCommitCounts } from './chain.ts';
 import type { CommitCounts } from './chain.ts';
+import { runPoisonWorld } from './poison-world.ts';
+import type { PoisonCounts } from './poison-world.ts';
 import type { SourceCounts } from './source-counts.ts';
 import type { StreamCounts } from './stream.ts';
 
 export interface CommitWorldResult {
-  readonly counts: CommitCounts & SourceCounts & StreamCounts & { readonly events: number };
+  readonly counts: CommitCounts & SourceCounts & StreamCounts & PoisonCounts & { readonly events: number };
   /** The same for two runs that were alike. */
   readonly digest: string;
 }
@@ -23,8 +25,8 @@ const keyDeliveries = ['restart', 'reload', 'reload-same-id'] as const;
 
 /**
  * Sessions with commits, under the faults of the call worlds. Each final state must include every message once and in order, except those
- * that the client was told are not committed. A second world then has tokens, batches and key rotations, and a
- * third has checkpoints and derived states. Every fourth seed uses our own SCTP,
+ * that the client was told are not committed. A second world then has tokens, batches and key rotations, a
+ * third has checkpoints and derived states, and a fourth has a session that crashes its servers. Every fourth seed uses our own SCTP,
  * with packet loss.
  * @throws WorldViolation when a promise is broken
  */
@@ -46,9 +48,11 @@ export async function runCommitWorld(
   const { runStreamWorld } = await import('./stream-world.ts');
   const streams = newWorld(seed, observer);
   const streamCounts = runStreamWorld(streams, seconds * 500);
-  const clocks = [chains, sources, streams].map(({ clock }) => clock);
+  const poisoned = newWorld(seed, observer);
+  const poisonCounts = runPoisonWorld(poisoned);
+  const clocks = [chains, sources, streams, poisoned].map(({ clock }) => clock);
   const events = clocks.reduce((sum, { eventsRun }) => sum + eventsRun, 0);
-  const counts = { ...run.counts, ...sourceCounts, ...streamCounts, events };
+  const counts = { ...run.counts, ...sourceCounts, ...streamCounts, ...poisonCounts, events };
   return { counts, digest: JSON.stringify([counts, ...clocks.map(({ nowMs }) => nowMs)]) };
 }
 

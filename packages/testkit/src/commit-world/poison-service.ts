@@ -1,0 +1,148 @@
+import type { Association } from '@rserpool/pool-engine';
+import { ServedCommitSession } from '@rserpool/pool-engine/internal';
+import type { ElementService, ServiceContext } from '@rserpool/virtual-network';
+import { decode } from './chain.ts';
+
+/** What a server sends leaves after this time, as at the end of a turn of its event loop. A crash before that loses it. */
+const flushMs = 8;
+
+export type Failure = 'crash' | 'exception';
+
+/** Work that continues after its request is committed, with a checkpoint after each step. */
+export interface Job {
+  readonly stepsLeft: number;
+  readonly stepMs: number;
+  /** It fails when this many steps are left, or after the first step at each server. */
+  readonly failure?: { readonly kind: Failure; readonly at: number | 'each-server' };
+  /** Whether the server keeps waiting for messages meanwhile. */
+  readonly isBackground?: boolean;
+}
+
+/** A client's message. */
+export interface Order {
+  readonly workMs?: number;
+  readonly failure?: Failure;
+  /** The session's next state. */
+  readonly state?: { readonly job?: Job; readonly crashesRestore?: boolean };
+}
+
+type State = NonNullable<Order['state']>;
+
+export function jsonBytes(value: Order | State | 'done'): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify(value));
+}
+
+export function poisonService(context: ServiceContext, crash: () => void): ElementService {
+  const sessions = new Set<OrderServer>();
+  return {
+    get sessionCount() {
+      return sessions.size;
+    },
+    accept(association) {
+      const server: OrderServer = new OrderServer(association, context, crash, () => sessions.delete(server));
+      sessions.add(server);
+      if (!context.accepts()) server.engine.reject();
+      return server.engine;
+    },
+    handOverAll() {
+      for (const { engine } of sessions) engine.close();
+    },
+  };
+}
+
+class OrderServer {
+  readonly engine: ServedCommitSession;
+  readonly #context: ServiceContext;
+  readonly #crash: () => void;
+  readonly #unread: Order[] = [];
+  #isWorking = false;
+  #unflushedCount = 0;
+
+  constructor(association: Association, context: ServiceContext, crash: () => void, onDown: () => void) {
+    this.#context = context;
+    this.#crash = crash;
+    const { host, poolHandle, seal } = context;
+    const ignore = (): void => undefined;
+    this.engine = new ServedCommitSession(
+      association,
+      { host, poolHandle, seal, resumable: true },
+      {
+        onNewSession: () => this.#continueWith({}),
+        onState: (bytes) => {
+          const state = decode(bytes) as State;
+          if (state.crashesRestore === true) this.#fail('crash');
+          else this.#continueWith(state);
+        },
+        onMessage: ({ data }) => {
+          this.#unread.push(decode(data) as Order);
+          this.#readNext();
+        },
+        isIdle: () => !this.#isWorking && this.#unread.length + this.#unflushedCount === 0,
+        onDown,
+        onMessagesEnded: ignore,
+        onWritable: ignore,
+        onStateRefused: ignore,
+        onSealFailed: ignore,
+        onCloseAcknowledged: ignore,
+      },
+    );
+  }
+
+  #continueWith({ job }: State): void {
+    this.#isWorking = job !== undefined && job.isBackground !== true;
+    if (job !== undefined) this.#step(job, 0);
+    this.#readNext();
+  }
+
+  #readNext(): void {
+    const order = this.#isWorking ? undefined : this.#unread.shift();
+    if (order === undefined) {
+      this.engine.checkIdle();
+      return;
+    }
+    const { workMs = 1, failure, state } = order;
+    this.#isWorking = true;
+    this.#after(workMs, () => {
+      if (failure !== undefined) return this.#fail(failure);
+      this.#flushLater(() => this.engine.commit(1, { state: state && jsonBytes(state) }));
+      this.#continueWith(state ?? {});
+    });
+  }
+
+  #step(job: Job, doneHere: number): void {
+    if (job.stepsLeft === 0) {
+      this.#flushLater(() =>
+        this.engine.send({ payloadProtocolId: 0, streamId: 0, data: jsonBytes('done') }),
+      );
+      this.#continueWith({});
+      return;
+    }
+    this.#after(job.stepMs, () => {
+      const { failure, stepsLeft } = job;
+      const isDue = failure?.at === 'each-server' ? doneHere > 0 : failure?.at === stepsLeft;
+      if (failure !== undefined && isDue) return this.#fail(failure.kind);
+      const next = { ...job, stepsLeft: stepsLeft - 1 };
+      this.#flushLater(() => this.engine.checkpoint(jsonBytes(next.stepsLeft > 0 ? { job: next } : {})));
+      this.#step(next, doneHere + 1);
+    });
+  }
+
+  #fail(failure: Failure): void {
+    this.#isWorking = true;
+    if (failure === 'crash') this.#crash();
+    else this.#flushLater(() => this.engine.fail());
+  }
+
+  #flushLater(send: () => void): void {
+    this.#unflushedCount++;
+    this.#after(flushMs, () => {
+      this.#unflushedCount--;
+      send();
+      this.engine.checkIdle();
+    });
+  }
+
+  #after(delayMs: number, act: () => void): void {
+    this.#context.host.setTimer(delayMs, () => this.engine.hasEnded || act());
+  }
+}
