@@ -2,6 +2,7 @@
 // The library takes its timers when it is loaded, so this module must be loaded first, and must import none of our packages.
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
+import { performance } from 'node:perf_hooks';
 import type { EventLoopUtilization } from 'node:perf_hooks';
 import timers from 'node:timers';
 import promises from 'node:timers/promises';
@@ -127,4 +128,9 @@ replace(performance, 'eventLoopUtilization', utilizationOf);
 replace(Date, 'now', ({ nowMs }) => Date.UTC(2026, 0) + Math.floor(nowMs));
 replace(os, 'cpus', () => []);
 replace(os, 'networkInterfaces', () => ({}));
+const realTiming = Object.defineProperties({}, Object.getOwnPropertyDescriptors(performance.nodeTiming));
+Object.defineProperty(performance.nodeTiming, 'idleTime', {
+  get: (): unknown =>
+    running === undefined ? Reflect.get(realTiming, 'idleTime') : running.nowMs - running.busyMs,
+});
 syncBuiltinESMExports();
