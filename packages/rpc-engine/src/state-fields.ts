@@ -30,7 +30,7 @@ export function shapeOf(state: object, outside?: ReadonlySet<PropertyKey>): Stat
   return { names, defined: names.filter((name) => Reflect.get(state, name) !== undefined), outside };
 }
 
-/** @throws TransportError invalid-argument with the path of what cannot travel */
+/** @throws TransportError invalid-argument with the path of what cannot travel; OversizedValue */
 export function fieldsOf(state: object, { names, defined, outside }: StateShape): Map<string, string> {
   const hidden = hiddenKeyOf(state, outside);
   if (hidden !== undefined) throw cannotTravel(`this.${String(hidden)}`, hiddenProperty);
@@ -67,12 +67,28 @@ export function hasJsonOf(state: object, fields: Fields): boolean {
     names.every((name) => {
       const text = fields.get(name);
       if (text === undefined) return false;
-      return (
-        text === lazyTextOf(state, name) ||
-        (!text.includes(notesMark) && text === JSON.stringify(Reflect.get(state, name)))
-      );
+      if (text === lazyTextOf(state, name)) return true;
+      if (text.includes(notesMark)) return false;
+      const value: unknown = Reflect.get(state, name);
+      return lengthLeft(value, text.length) >= 0 && text === JSON.stringify(value);
     })
   );
+}
+
+/** Subtracts a lower bound for the length of a value's JSON. It stops below 0, so a huge value takes no longer than a fitting one. */
+function lengthLeft(value: unknown, length: number): number {
+  if (typeof value === 'string') return length - value.length - 1;
+  if (typeof value !== 'object' || value === null) return length - 1;
+  if (ArrayBuffer.isView(value)) return -1;
+  let left = length - 1;
+  if (Array.isArray(value))
+    for (let index = 0; index < value.length && left >= 0; index++) left = lengthLeft(value[index], left);
+  else
+    for (const key in value) {
+      if (left < 0) break;
+      left = lengthLeft((value as Readonly<Record<string, unknown>>)[key], left - key.length);
+    }
+  return left;
 }
 
 /** Names of the fields that are worth being lazy, and can be decoded alone. */

@@ -10,6 +10,7 @@ const leastTextLength = 1_024;
  */
 export function travelsAsText(result: unknown): result is string {
   if (typeof result !== 'string' || result.length < leastTextLength) return false;
+  if (result.length > maxValueBytes) return false; // reading a string from `repeat` would allocate all of it
   if (!result.isWellFormed() || result.startsWith('\ufeff')) return false;
   return 3 * result.length <= maxValueBytes || borrowUtf8(result).length <= maxValueBytes;
 }

@@ -5,8 +5,17 @@ import { lazyTextOf } from './lazy-fields.ts';
 import { copyRecord, isBuffer, tagOf, toBase64 } from './value-notes.ts';
 import type { Note, NoteType, Path } from './value-notes.ts';
 
+/** Size of an input, a result or an item. With its head it fits into a message of 1 MiB, the most that a transport carries. */
+export const maxValueBytes = 1_048_576 - 4_096;
+
 /** Deeper values could overflow the stack of whoever reads them. */
 export const maxDepth = 1_000;
+
+/**
+ * The writer stops once the JSON is longer than this. It is well above every limit of a value or a state, also of the largest
+ * binary value in base64. So it only bounds the work, and the exact size still decides which values are too large.
+ */
+const maxJsonLength = 1_500_000;
 
 /** Where an object was met first. */
 interface Place {
@@ -15,6 +24,8 @@ interface Place {
   readonly depth: number;
   /** What stands for it in the JSON; undefined while its members are visited. */
   json: unknown;
+  /** A lower bound for the length of that JSON, which is repeated wherever the object occurs. */
+  length: number;
 }
 
 /**
@@ -30,6 +41,8 @@ export class ValueWriter {
   #notes: Note[] = [];
   /** A lower bound for the characters in the paths of all notes. */
   #pathsLength = 0;
+  /** A lower bound for the JSON of all values so far. Shared objects count at each occurrence, as JSON writes them. */
+  #jsonLength = 0;
 
   /**
    * @param name of the whole, for errors
@@ -42,7 +55,7 @@ export class ValueWriter {
 
   /**
    * @param field the first step of all paths
-   * @throws TransportError invalid-argument, with the path of what cannot travel
+   * @throws TransportError invalid-argument, with the path of what cannot travel; message-size
    */
   write(field: string, value: unknown): { readonly json: string; readonly notes: readonly Note[] } {
     this.#notes = [];
@@ -55,12 +68,12 @@ export class ValueWriter {
     switch (typeof value) {
       case 'string':
       case 'boolean':
-        return value;
+        return this.#counted(value);
       case 'number':
         if (Object.is(value, -0)) return this.#note('-0', { parent, key }, 0);
         return Number.isFinite(value) ? value : this.#note('number', { parent, key }, String(value));
       case 'bigint':
-        return this.#note('bigint', { parent, key }, value.toString(16));
+        return this.#note('bigint', { parent, key }, this.#counted(value.toString(16)));
       case 'undefined':
         return this.#note('undefined', { parent, key }, null);
       case 'object':
@@ -78,46 +91,67 @@ export class ValueWriter {
   }
 
   #visitOnce(value: object, parent: Place | undefined, key: string | number): unknown {
-    const place: Place = { parent, key, depth: (parent?.depth ?? 0) + 1, json: undefined };
+    const place: Place = { parent, key, depth: (parent?.depth ?? 0) + 1, json: undefined, length: 0 };
     if (place.depth > maxDepth) throw this.#refusal(place, `nested more than ${maxDepth} deep`);
     const first = this.#top?.value === value ? this.#top.place : this.#places?.get(value);
     if (first === undefined) {
       if (this.#top === undefined) this.#top = { value, place };
       else (this.#places ??= new Map()).set(value, place);
+      const lengthBefore = this.#jsonLength;
       place.json = this.#visitObject(value, place);
+      place.length = this.#jsonLength - lengthBefore;
       return place.json;
     }
     if (first.json === undefined) throw this.#refusal(place, 'a circular reference');
+    this.#count(first.length);
     return this.#note('same', place, first.json, pathOf(first));
   }
 
   #visitObject(value: object, place: Place): unknown {
     if (Array.isArray(value)) {
       if (value.constructor !== Array) this.#checkClass(value, place, 'Array');
+      this.#count('0,'.length * value.length); // before the check lists its keys
       this.#checkBuiltIn(value, place, 'Array');
       return this.#visitArray(value, place);
     }
     const prototype = prototypeOf(value);
     if (prototype === Object.prototype) return this.#visitRecord(value, place);
     if (prototype === null) return this.#note('bare', place, this.#visitRecord(value, place));
-    if (isBuffer(value)) return this.#note('buffer', place, toBase64(value));
+    if (isBuffer(value)) return this.#note('buffer', place, this.#base64Of(value));
     // By tag, since test runners such as Jest have classes of their own for all of these.
     const tag = tagOf(value);
     if (tag === 'Object' && !hasBehaviour(prototype)) {
       this.#checkClass(value, place, 'Object');
       return this.#visitRecord(value, place);
     }
-    if (tag === 'Uint8Array') return this.#note('bytes', place, toBase64(value as Uint8Array));
+    if (tag === 'Uint8Array') return this.#note('bytes', place, this.#base64Of(value as Uint8Array));
     if (tag === 'ArrayBuffer')
-      return this.#note('array-buffer', place, toBase64(new Uint8Array(value as ArrayBuffer)));
+      return this.#note('array-buffer', place, this.#base64Of(new Uint8Array(value as ArrayBuffer)));
     if (tag !== 'Map' && tag !== 'Set' && tag !== 'Date') {
       const remedy = remedyFor(value, tag) ?? remedyForInstance(value);
       throw this.#refusal(place, `an instance of ${classOf(value)}`, remedy);
     }
     this.#checkBuiltIn(value, place, tag);
-    if (tag === 'Date') return this.#note('date', place, dateJson(value as Date));
+    if (tag === 'Date') return this.#note('date', place, this.#counted(dateJson(value as Date)));
+    if ((value as ReadonlySet<unknown>).size > maxJsonLength) throw new OversizedValue(this.#name); // before it is copied
     const members = this.#visitArray([...(value as Iterable<unknown>)], place);
     return this.#note(tag === 'Map' ? 'map' : 'set', place, members);
+  }
+
+  #counted(json: unknown): unknown {
+    if (typeof json === 'string') this.#count(json.length);
+    return json;
+  }
+
+  #base64Of(bytes: Uint8Array): string {
+    this.#count(Math.ceil((4 * bytes.length) / 3));
+    return toBase64(bytes);
+  }
+
+  /** @throws TransportError message-size */
+  #count(length: number): void {
+    this.#jsonLength += length;
+    if (this.#jsonLength > maxJsonLength) throw new OversizedValue(this.#name);
   }
 
   /** Compares names, since a plain value may come from another realm. */
@@ -138,6 +172,7 @@ export class ValueWriter {
     let copy: unknown[] | undefined;
     for (let key = 0; key < items.length; key++) {
       const item = items[key];
+      if (typeof item === 'string') this.#count(item.length);
       if (isPlainLeaf(item)) continue;
       const isHole = item === undefined && !(key in items);
       const json = isHole ? this.#note('hole', { parent: place, key }, null) : this.#visit(item, place, key);
@@ -155,6 +190,8 @@ export class ValueWriter {
     for (const key in record) {
       if (!Object.prototype.hasOwnProperty.call(record, key)) continue;
       const member = (record as Readonly<Record<string, unknown>>)[key];
+      if (member !== undefined)
+        this.#count(key.length + '"":0,'.length + (typeof member === 'string' ? member.length : 0));
       if (isPlainLeaf(member)) continue;
       hasUndefined ||= member === undefined;
       const json = member === undefined ? undefined : this.#visit(member, place, key);
@@ -166,7 +203,6 @@ export class ValueWriter {
   #note(type: NoteType, step: Step, json: unknown, more?: Path): unknown {
     const path = pathOf(step);
     this.#pathsLength += lengthOf(path) + (type === 'same' ? lengthOf(more) : 0);
-    // An array that was indexed by a large identifier has billions of holes.
     if (this.#notes.length === maxNotes || this.#pathsLength > maxPathsLength)
       throw this.#refusal(step, 'beyond what fits into a message');
     this.#notes.push(more === undefined ? [type, path] : [type, path, more]);
@@ -179,6 +215,15 @@ export class ValueWriter {
     return cannotTravel(this.#name + path, what, remedy);
   }
 }
+
+/** The writer has stopped in the middle of a value, so the size is unknown. */
+export class OversizedValue extends TransportError {
+  constructor(name: string) {
+    super('message-size', `${name}: expected a value of ${maxValueBytes} bytes at most, got ${farTooMany}`);
+  }
+}
+
+export const farTooMany = `over ${maxJsonLength} (an object or a string counts each time that it occurs)`;
 
 type Step = Pick<Place, 'parent' | 'key'>;
 const maxNotes = 100_000;

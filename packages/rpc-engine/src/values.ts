@@ -3,10 +3,9 @@ import { TransportError } from '@rserpool/pool-engine';
 import { textBytes } from '@rserpool/wire';
 import { addMember, applyNotes, isBuffer, optionalNotes, tagOf, toBuffer } from './value-notes.ts';
 import type { Note } from './value-notes.ts';
-import { ValueWriter } from './value-writer.ts';
+import { ValueWriter, maxValueBytes } from './value-writer.ts';
 
-/** Size of an input, a result or an item. With its head it fits into a message of 1 MiB, the most that a transport carries. */
-export const maxValueBytes = 1_048_576 - 4_096;
+export { maxValueBytes };
 
 /** In front of notes; JSON without indentation has no tab. */
 export const notesMark = '\t';
@@ -23,8 +22,7 @@ export type EncodedValue = string | Uint8Array | undefined;
  */
 export function encodeValue(value: unknown, name = 'value'): EncodedValue {
   if (value === undefined) return undefined;
-  const encoded = isBytes(value) ? copyOf(value) : textOfValue(value, name);
-  return withinLimit(encoded, name);
+  return isBytes(value) ? copyOf(withinLimit(value, name)) : withinLimit(textOfValue(value, name), name);
 }
 
 /** Also true for a Buffer, and for a Uint8Array of another realm. */
@@ -33,7 +31,7 @@ export function isBytes(value: unknown): value is Uint8Array {
 }
 
 /** @throws TransportError message-size */
-export function withinLimit(encoded: EncodedValue, name: string): EncodedValue {
+export function withinLimit<Encoded extends EncodedValue>(encoded: Encoded, name: string): Encoded {
   // A character has three bytes at most, so few texts need to be measured.
   if (3 * (encoded?.length ?? 0) <= maxValueBytes) return encoded;
   const sizeBytes = bytesOf(encoded).length;
@@ -53,7 +51,7 @@ function copyOf(bytes: Uint8Array): Uint8Array {
   return isBuffer(bytes) ? toBuffer(bytes) : new Uint8Array(bytes);
 }
 
-/** @throws TransportError invalid-argument, also if a getter throws */
+/** @throws TransportError invalid-argument, also if a getter throws; message-size */
 export function encodeText(writer: ValueWriter, field: string, value: unknown): string {
   if (Number.isFinite(value) && value !== 0) return String(value); // counters are the most common fields
   try {
@@ -68,7 +66,7 @@ export function encodeText(writer: ValueWriter, field: string, value: unknown): 
 
 /**
  * Copies any value into one line, also bytes and `undefined`.
- * @throws TransportError invalid-argument
+ * @throws TransportError invalid-argument; message-size for a value far beyond {@link maxValueBytes}
  */
 export function textOfValue(value: unknown, name: string): string {
   return encodeText(new ValueWriter(name, false), '', value);

@@ -91,7 +91,7 @@ test.each<[string, unknown]>([
   ['.total is a property added to Array', Object.assign([1], { total: 1 })],
   ['[0] is a circular reference', circle],
   ['.Symbol(id) is a getter, a symbol key', { [Symbol('id')]: 1 }],
-  ['[100000] is beyond what fits', new Array(4e9)],
+  ['[100000] is beyond what fits', new Array(200_000)],
 ])('refused with its path:%s', (text, value) => {
   expect(() => encodeValue({ items: [0, value] }, 'input')).toThrow(`input.items[1]${text}`);
 });

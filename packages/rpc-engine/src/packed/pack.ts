@@ -164,7 +164,7 @@ class Packer {
 
   #array(items: readonly unknown[], pathBytes: number): void {
     const { length } = items;
-    if (!this.#isPlainArray(items)) throw notPackable;
+    if (length > maxValueBytes || !this.#isPlainArray(items)) throw notPackable;
     this.#byte(format.arrayTag);
     this.#count(length);
     this.#gain += length * gainOf.item;

@@ -19,6 +19,7 @@ import {
   withoutFields,
 } from '../state-fields.ts';
 import type { Fields, StateShape } from '../state-fields.ts';
+import { OversizedValue, farTooMany } from '../value-writer.ts';
 import { FieldMeasures } from './field-measures.ts';
 import { blockedBy } from './open-calls.ts';
 import type { OpenCalls } from './open-calls.ts';
@@ -95,7 +96,7 @@ export class KeptState {
     if (stored !== undefined) migrate?.(state, stored);
     else if (this.drawn.length === 0) return;
     // Defaults are saved like a change: the next server would draw another random one.
-    const failure = this.unlocked(() => this.replace(state));
+    const failure = this.unlocked(() => this.withinSize(() => this.replace(state)));
     if (failure !== undefined) throw asDiagnosis(new RangeError(failure.message));
     this.#spare = undefined; // a default may be an object that all sessions share
   }
@@ -193,15 +194,22 @@ export class KeptState {
     if (this.#openCalls.unfinished !== undefined) return blockedBy(this.#openCalls.unfinished);
     const maxStateBytes = this.#maxStateBytes;
     const sizeBytes = this.#measures.sizeBytesOf(this.#withCarried(fields), maxStateBytes);
-    if (sizeBytes > maxStateBytes) {
-      const message = `expected a state of ${maxStateBytes} bytes at most, got ${sizeBytes}. Keep less data in the session's fields, or raise 'maxStateBytes'.`;
-      return { code: callFailures.stateTooLarge, message };
-    }
+    if (sizeBytes > maxStateBytes) return this.#tooLarge(sizeBytes);
     for (const name of changed) this.#changed.add(name);
     this.#fields = fields;
     this.#spare = undefined;
     this.#number++;
     return undefined;
+  }
+
+  /** Runs a commit, which encodes a state. @returns why that cannot be kept, also if the encoder has stopped at its size */
+  withinSize(commit: () => CallFailure | undefined): CallFailure | undefined {
+    try {
+      return commit();
+    } catch (thrown) {
+      if (thrown instanceof OversizedValue) return this.#tooLarge(farTooMany);
+      throw thrown;
+    }
   }
 
   /** Whether something has changed the object after its call had ended, such as a timer. */
@@ -225,6 +233,11 @@ export class KeptState {
     session.sendCookie(whole);
     this.#changed.clear();
     this.#budget.sentWhole(whole.length);
+  }
+
+  #tooLarge(size: number | string): CallFailure {
+    const message = `expected a state of ${this.#maxStateBytes} bytes at most, got ${size}. Keep less data in the session's fields, or raise 'maxStateBytes'.`;
+    return { code: callFailures.stateTooLarge, message };
   }
 
   /** Large fields are decoded only when a handler uses them. */

@@ -69,6 +69,10 @@ export class WorkingState {
    * @throws TransportError invalid-argument for what cannot travel
    */
   commit(isLast: boolean): CallFailure | undefined {
+    return this.#kept.withinSize(() => this.#commit(isLast));
+  }
+
+  #commit(isLast: boolean): CallFailure | undefined {
     const kept = this.#kept;
     this.refresh();
     this.#conflict ??= this.#replaced?.find(

@@ -264,7 +264,7 @@ export class RelayedCall implements CallObserver, FrameSource {
         return;
       }
       // As it is: only a call that passes the hooks makes a token younger.
-      this.#add({ result: textOfValue(tokenOf({ ...this.#from, journal: this.#request.journal }), 'token') });
+      this.#add({ result: JSON.stringify(tokenOf({ ...this.#from, journal: this.#request.journal })) });
     } else if (!isOfThisRelay(outcome.failure)) {
       if (outcome.failure.isReply === true && outcome.isRead !== true) this.#add(this.#spent);
       this.#fail(outcome.failure, outcome.done);
@@ -287,7 +287,7 @@ export class RelayedCall implements CallObserver, FrameSource {
       this.#add({
         ...this.#commit(),
         finished: saved.journal === undefined,
-        result: textOfValue(tokenOf(saved), 'token'),
+        result: JSON.stringify(tokenOf(saved)), // with a journal, it can exceed the limit of values
       });
   }
 
