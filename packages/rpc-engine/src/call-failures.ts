@@ -40,6 +40,8 @@ export const callFailures = {
   closed: 'closed',
   /** No server has room for the call, or could answer it in time. */
   overloaded: 'overloaded',
+  /** The reader of a live stream has fallen too far behind. */
+  tooSlow: 'too-slow',
   /** No server can open the session's state. */
   stateRefused: 'state-refused',
   /** The token of a saved session is too old. */

@@ -12,6 +12,8 @@ export type { PendingCall } from './client/pending-call.ts';
 export { withLosses } from './client/with-losses.ts';
 export type { LossCounts } from '@rserpool/pool-engine/internal';
 export { asDiagnosis, hiddenException, isDiagnosis, usageError } from './diagnoses.ts';
+export { HeldBudget, memoryRejections } from './held-budget.ts';
+export type { MeasuredMemory } from './held-budget.ts';
 export { historyNameOf, keyMarkOf, stepKeyMark, tokenNameOf } from './history-name.ts';
 export { measureJson, textHeapBytes } from './json-measure.ts';
 export type { JsonMeasure } from './json-measure.ts';

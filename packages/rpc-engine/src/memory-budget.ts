@@ -6,6 +6,8 @@ const smallShare = 0.25;
 /** No reservation counts for more than this share of the limit, so a request of any size fits into an almost unused budget. */
 const largestShare = 0.875;
 const warningIntervalMs = 10_000;
+const largeRequestsText =
+  'large requests are being rejected. Raise --max-old-space-size, add servers, or send smaller inputs';
 
 /** One holder's part of a {@link MemoryBudget}. It starts at 0, and only the budget changes it. */
 export interface Reservation {
@@ -27,7 +29,7 @@ export interface InputBudgets {
 export class MemoryBudget {
   /** Whether the measured heap has plenty of room for this many more bytes. */
   readonly hasSpareHeap: (moreBytes: number) => boolean;
-  readonly #limitBytes: number;
+  readonly limitBytes: number;
   readonly #waiting = new Map<Reservation, { readonly sizeBytes: number; readonly onReserved: () => void }>();
   readonly #expiresAtMs = new Map<Reservation, number>();
   #usedBytes = 0;
@@ -36,8 +38,12 @@ export class MemoryBudget {
   #warnedAtMs = -Infinity;
 
   constructor(limitBytes: number, hasSpareHeap: (moreBytes: number) => boolean = () => false) {
-    this.#limitBytes = limitBytes;
+    this.limitBytes = limitBytes;
     this.hasSpareHeap = hasSpareHeap;
+  }
+
+  get usedBytes(): number {
+    return this.#usedBytes;
   }
 
   /**
@@ -47,7 +53,7 @@ export class MemoryBudget {
   reserve(reservation: Reservation, sizeBytes: number): boolean {
     if (this.reserveAhead(reservation, sizeBytes)) return true;
     if (!this.hasSpareHeap(sizeBytes)) return false;
-    this.#resize(reservation, this.#countedBytes(sizeBytes));
+    this.resize(reservation, this.#countedBytes(sizeBytes));
     return true;
   }
 
@@ -57,9 +63,9 @@ export class MemoryBudget {
     const moreBytes = countedBytes - reservation.sizeBytes;
     if (moreBytes <= 0) return true;
     const fitsAsSmall =
-      sizeBytes <= maxSmallBytes && this.#smallBytes + moreBytes <= smallShare * this.#limitBytes;
-    if (!fitsAsSmall && this.#usedBytes + moreBytes > this.#limitBytes) return false;
-    this.#resize(reservation, countedBytes);
+      sizeBytes <= maxSmallBytes && this.#smallBytes + moreBytes <= smallShare * this.limitBytes;
+    if (!fitsAsSmall && this.#usedBytes + moreBytes > this.limitBytes) return false;
+    this.resize(reservation, countedBytes);
     return true;
   }
 
@@ -70,7 +76,7 @@ export class MemoryBudget {
 
   /** Frees a reservation, or takes it out of the queue. Repeating it has no effect. */
   release(reservation: Reservation): void {
-    if (reservation.sizeBytes > 0) this.#resize(reservation, 0);
+    if (reservation.sizeBytes > 0) this.resize(reservation, 0);
     if (this.#expiresAtMs.size > 0) this.#expiresAtMs.delete(reservation);
     if (this.#waiting.size === 0) return;
     this.#waiting.delete(reservation);
@@ -91,21 +97,21 @@ export class MemoryBudget {
   }
 
   /** Tells the operator that a request was rejected for lack of memory. Repetitions within ten seconds are dropped. */
-  logRejection(host: Host): void {
+  logRejection(host: Host, text = largeRequestsText): void {
     const nowMs = host.nowMs();
     if (nowMs - this.#warnedAtMs < warningIntervalMs) return;
     this.#warnedAtMs = nowMs;
     host.log('warn', 'memory budget full', {
-      text: 'large requests are being rejected. Raise --max-old-space-size, add servers, or send smaller inputs',
-      limitBytes: Math.round(this.#limitBytes),
+      text,
+      limitBytes: Math.round(this.limitBytes),
     });
   }
 
   #countedBytes(sizeBytes: number): number {
-    return Math.min(sizeBytes, Math.floor(largestShare * this.#limitBytes));
+    return Math.min(sizeBytes, Math.floor(largestShare * this.limitBytes));
   }
 
-  #resize(reservation: Reservation, sizeBytes: number): void {
+  protected resize(reservation: Reservation, sizeBytes: number): void {
     if (reservation.sizeBytes <= maxSmallBytes) this.#smallBytes -= reservation.sizeBytes;
     if (sizeBytes <= maxSmallBytes) this.#smallBytes += sizeBytes;
     this.#usedBytes += sizeBytes - reservation.sizeBytes;

@@ -1,11 +1,10 @@
-// Runs the recipes of docs/reference/calls.md for slow subscribers, and for shutting down a handler, as they are printed.
+// Runs the manual's subscription, and its recipe for shutting down a handler, as they are printed.
 import { EventEmitter, on, once } from 'node:events';
 import { createServer, type Server } from 'node:http';
-import { Readable } from 'node:stream';
-import { setImmediate } from 'node:timers/promises';
+import { setTimeout } from 'node:timers/promises';
 import { freePorts } from '@rserpool/testkit';
 import { until } from '@rserpool/testkit/until';
-import { CallError, liveStream, silent } from 'rserpool/rpc';
+import { liveStream, silent } from 'rserpool/rpc';
 import { connect } from 'rserpool/rpc/browser';
 import { handler, nodeListener } from 'rserpool/rpc/handler';
 import { testPool } from 'rserpool/rpc/testing';
@@ -17,13 +16,13 @@ interface Shop {
 }
 
 function printedShop(page: string, heading: string, sales: EventEmitter): Shop {
-  const scope = { liveStream, on, Readable, CallError, sales };
+  const scope = { liveStream, on, sales };
   return evaluate(`{ ${examples(page, heading)[0]} }`, scope) as Shop;
 }
 
-async function subscribeWithBound() {
+async function subscribe() {
   const sales = new EventEmitter();
-  const shop = printedShop('reference/calls.md', 'Slow subscribers', sales);
+  const shop = printedShop('rpc/calls.md', 'Subscriptions', sales);
   const pool = await testPool(shop, { methods: ['onSale'], log: silent });
   onTestFinished(() => pool[Symbol.asyncDispose]());
   const stream = pool.onSale()[Symbol.asyncIterator]();
@@ -35,12 +34,12 @@ async function subscribeWithBound() {
 }
 
 test('a stalled reader loses its listener, and gets an error after the events that were sent', async () => {
-  const { sales, rest } = await subscribeWithBound();
-  const saleAt = (index: number): string => String(index).padEnd(1_000);
+  const { sales, rest } = await subscribe();
+  const saleAt = (index: number): string => String(index).padEnd(20_000);
   let emitted = 0;
-  while (sales.listenerCount('sale') > 0 && emitted < 50_000) {
+  while (sales.listenerCount('sale') > 0 && emitted < 20_000) {
     sales.emit('sale', saleAt(emitted++));
-    await setImmediate();
+    await setTimeout(1);
   }
   expect(sales.listenerCount('sale')).toBe(0);
 
@@ -49,11 +48,11 @@ test('a stalled reader loses its listener, and gets an error after the events th
     for await (const sale of rest) expect(sale).toBe(saleAt(read++));
   };
   await expect(readAll()).rejects.toMatchObject({ code: 'too-slow' });
-  expect(emitted - read).toBe(1_000);
+  expect((emitted - read) * 20_000).toBeGreaterThan(16_000_000);
 });
 
-test('a reader that keeps up gets more events than the bound, and leaves no listener behind', async () => {
-  const { sales, rest } = await subscribeWithBound();
+test('a reader that keeps up gets every burst, and leaves no listener behind', async () => {
+  const { sales, rest } = await subscribe();
   const sellBurst = (from: number): void => {
     for (let index = from; index < from + 500; index++) sales.emit('sale', String(index));
   };

@@ -14,6 +14,7 @@ import { openState } from './opened-state.ts';
 import type { OpenedState } from './opened-state.ts';
 import { OutdatedClient } from './outdated-client.ts';
 import type { CallServerOptions } from './server-options.ts';
+import { leastSessionBytes } from './session-memory.ts';
 import { reportException } from './application-exceptions.ts';
 
 /** How long a server that leaves waits for its client to close. The client may first have its idle sessions sealed with a new key. */
@@ -31,6 +32,8 @@ export class CallServer implements ServedSessionHandler {
   /** Defined if the client speaks only an earlier version of the format. None of its calls runs here. */
   #outdated: OutdatedClient | undefined;
   #isLeaving = false;
+  /** The last session for which there was no room. Its calls follow it, and count as refused. */
+  #refusedSession: number | undefined;
   readonly #timers: Timer[] = [];
 
   constructor(connection: ServedSession, options: CallServerOptions) {
@@ -133,9 +136,21 @@ export class CallServer implements ServedSessionHandler {
 
   #open(link: ClientLink, open: Open, cookie: Uint8Array | undefined): void {
     if (this.#sessions.has(open.session)) return; // no honest caller does that
-    const refusal = this.#isLeaving ? 'moved' : this.#options.scheduler.makeRoom() ? undefined : 'overloaded';
+    const refusal = this.#isLeaving ? 'moved' : this.#makeRoom(cookie) ? undefined : 'overloaded';
+    if (refusal === 'overloaded') this.#refusedSession = open.session;
     const opened = refusal ?? this.#restore(link, open, cookie);
     if (typeof opened === 'string') link.send({ type: 'away', id: open.session, reason: opened, begun: [] });
+  }
+
+  /** @returns whether there is room for one more session */
+  #makeRoom(cookie: Uint8Array | undefined): boolean {
+    const { host, scheduler, service } = this.#options;
+    if (!scheduler.makeRoom()) return false;
+    const budget = service.newState && service.budget;
+    const demand = cookie === undefined ? 'new' : 'returning';
+    if (budget === undefined || budget.admits(demand, leastSessionBytes(cookie))) return true;
+    budget.onRejected(host, 'session');
+    return false;
   }
 
   /** @returns the session, or why its state is refused */
@@ -186,9 +201,16 @@ export class CallServer implements ServedSessionHandler {
       return;
     }
     const session = this.#sessions.get(head.session);
-    if (session === undefined) return; // it has been sent away, and takes its calls along
-    const refusal = this.#refusalOf(head, session, link);
     const meter = link.meterOf(head.method);
+    if (session === undefined) {
+      // It has been sent away, and takes its calls along.
+      if (head.session === undefined || head.session !== this.#refusedSession) return;
+      meter?.onCall(head.method, head.attempt);
+      meter?.onError(head.method, callFailures.overloaded);
+      meter?.onOutcome(head.method, 'refused', undefined);
+      return;
+    }
+    const refusal = this.#refusalOf(head, session, link);
     meter?.onCall(head.method, head.attempt);
     if (refusal === undefined) {
       const { host, scheduler } = this.#options;

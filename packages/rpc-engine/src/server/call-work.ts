@@ -205,6 +205,7 @@ export class CallWork {
   stop(): void {
     this.#owesStream = false;
     this.#journal?.close();
+    this.#state?.release();
   }
 
   /** Another call is about to tell of its commit. */
@@ -245,6 +246,7 @@ export class CallWork {
   #read(): object {
     const { kept } = this.#session;
     this.#firstFields = kept?.fields;
+    this.#state?.release();
     this.#state = kept && new WorkingState(kept, kept.read());
     return this.#state?.object ?? {};
   }

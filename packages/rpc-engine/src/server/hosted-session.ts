@@ -2,7 +2,7 @@ import { maxCookieBytes } from '@rserpool/pool-engine';
 import { BusyMap } from '@rserpool/pool-engine/internal';
 import { overloaded } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
-import { noStreamRoom } from '../call-messages.ts';
+import { noStreamRoom, sealMethod } from '../call-messages.ts';
 import type { Answer, AnswerDetails, CallHead, Departure } from '../call-messages.ts';
 import { maxValueBytes } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
@@ -11,6 +11,7 @@ import type { ClientLink } from './client-link.ts';
 import type { KeptState } from './kept-state.ts';
 import type { OpenedState } from './opened-state.ts';
 import type { SessionHistory } from './session-history.ts';
+import { SessionMemory } from './session-memory.ts';
 
 export type CallPhase = 'waiting' | 'starting' | 'running' | 'streaming' | 'over';
 
@@ -49,6 +50,8 @@ export class HostedSession implements HeldSession {
   readonly #id: number | undefined;
   /** Undefined without a state: calls then run side by side. */
   readonly #state: OpenedState | undefined;
+  /** Undefined without a state, or without a memory budget. */
+  readonly #memory: SessionMemory | undefined;
   readonly #onGone: () => void;
   #phase: 'open' | 'leaving' | 'cutting' | 'gone' = 'open';
   /** All that are not over, by their number. `#streams` of them are streaming. */
@@ -75,6 +78,8 @@ export class HostedSession implements HeldSession {
     this.#link = link;
     this.#id = id;
     this.#state = state;
+    const { host, service } = link.options;
+    this.#memory = state && service.budget && new SessionMemory(service.budget, host, this, state.kept);
     this.#onGone = onGone;
     this.#owesWhole = state?.keepsWhole !== true;
     this.#joins = link.hello.joins === true || !this.#owesWhole;
@@ -163,6 +168,7 @@ export class HostedSession implements HeldSession {
     this.#isGoingOn = true;
     while (this.#step());
     this.#isGoingOn = false;
+    if (this.#phase !== 'gone') this.#memory?.update(this.#streams);
     if (this.#startsCalls || this.#phase === 'gone') return;
     for (const { phase } of this.#calls.values()) if (phase === 'starting' || phase === 'running') return;
     this.#sendAway('moved');
@@ -249,6 +255,7 @@ export class HostedSession implements HeldSession {
     for (const call of this.#calls.values()) if (call.phase === 'waiting') call.abandon();
     for (const call of this.#begun) call.abandon(undefined, hasMoved);
     this.#calls.clear();
+    this.#memory?.release();
     if (this.kept?.hasLateChanges === true) {
       const text =
         'A field was changed after its call had ended. Await all work that changes the session state before the handler returns.';
@@ -276,7 +283,8 @@ export class HostedSession implements HeldSession {
 
   #schedule(call: HostedCall): void {
     if (this.kept !== undefined) this.#current = call;
-    this.#link.options.scheduler.add(call);
+    if (call.method !== sealMethod && this.#memory?.admitsCall() === false) call.shed();
+    else this.#link.options.scheduler.add(call);
   }
 
   #sendAway(reason: 'moved' | 'overloaded' | typeof noStreamRoom): void {

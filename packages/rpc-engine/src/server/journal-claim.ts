@@ -98,6 +98,8 @@ function journalOf(
     routing: head.page,
     isRepeatable: !link.options.service.once.has(method),
     scheduler: link.options.scheduler,
+    host: link.options.host,
+    budget: link.options.service.budget,
     send: (segment, details) => session.answer('journal', head.id, segment, details),
     fail: (failure) => {
       if (failure.code === callFailures.stateRefused) link.options.meter?.onStateRefused('journal');

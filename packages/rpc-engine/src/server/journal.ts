@@ -1,14 +1,20 @@
+import type { Host } from '@rserpool/pool-engine';
 import { decodeUtf8, encodeUtf8 } from '@rserpool/pool-engine/internal';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { maxJournalBytes, streamWindow } from '../call-messages.ts';
 import type { AnswerDetails, PageRouting } from '../call-messages.ts';
+import type { HeldBudget } from '../held-budget.ts';
 import type { CallScheduler } from './call-scheduler.ts';
 import { bytesOf } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
 
 /** Entries share a segment up to this many characters. A longer one has a segment, and so a message, to itself. */
 const sharedLength = 65_536;
+/** The heap of a journal: its text as entries and as outcomes, and the objects around each entry. */
+const heapBytesPer = { byte: 2, entry: 128 };
+/** A journal up to this size is never stopped for lack of memory. `maxConcurrentCalls` and `maxStreams` bound their number. */
+const maxSmallBytes = 16_384;
 
 /** Seals the segments of one journal. Each is bound to the one before it, so a holder can only cut the journal short. */
 export interface JournalCipher {
@@ -38,6 +44,8 @@ export interface JournalParts {
   /** False for a `once` method, which fails if the call is made again. */
   readonly isRepeatable: boolean;
   readonly scheduler: Pick<CallScheduler, 'hasRoomForResends'>;
+  readonly host: Host;
+  readonly budget: HeldBudget | undefined;
   readonly send: (segment: Uint8Array | undefined, details: AnswerDetails) => void;
   readonly fail: (failure: CallFailure) => void;
 }
@@ -75,6 +83,7 @@ export class Journal {
   #opening: AnswerDetails | undefined;
   #last: Uint8Array | undefined;
   #sizeBytes = 0;
+  readonly #reservation = { sizeBytes: 0 };
   /** Segments so far, and those that the caller has confirmed. */
   #segments = 0;
   #held = 0;
@@ -146,7 +155,7 @@ export class Journal {
 
   /** @param entry one line */
   append(entry: string): void {
-    if (this.#unsent.length + entry.length > sharedLength) this.flush();
+    if (this.#unsent.length + entry.length > sharedLength) this.#send();
     this.entries.push(entry);
     this.#unsent += `\n${entry}`;
   }
@@ -160,7 +169,14 @@ export class Journal {
 
   /** Sends the new entries. The parameters are those of {@link AnswerDetails}. */
   flush(awaits?: number, awaitsAll?: boolean, idleAt?: number): void {
-    if (awaits !== undefined && this.#followers.length > 0) this.flush(); // a page confirms only what has come before
+    const segmentsBefore = this.#segments;
+    if (awaits !== undefined && this.#followers.length > 0) this.#send(); // a page confirms only what has come before
+    this.#send(awaits, awaitsAll, idleAt);
+    // Only now, so that the caller holds every outcome so far.
+    if (this.#segments > segmentsBefore) this.#checkMemory();
+  }
+
+  #send(awaits?: number, awaitsAll?: boolean, idleAt?: number): void {
     if (this.#phase !== 'open') return;
     const opening = this.#opening;
     const hasNews = this.#unsent !== '' || opening !== undefined;
@@ -204,6 +220,7 @@ export class Journal {
     this.#phase = 'closed';
     this.#waits = [];
     this.#followers.length = 0;
+    this.#parts.budget?.release(this.#reservation);
     this.onClose?.();
   }
 
@@ -218,8 +235,10 @@ export class Journal {
         callFailures.stateRefused,
         "the journal of the call's steps was altered, or belongs to another call or state key. Check that all servers have the same RSERPOOL_KEY.",
       );
-    else if (this.#add(segment))
+    else if (this.#add(segment)) {
       for (const entry of decodeUtf8(data).split('\n').slice(1)) this.entries.push(entry);
+      this.#checkMemory();
+    }
   }
 
   onHeld(segments: number): void {
@@ -261,6 +280,21 @@ export class Journal {
     const text = `the journal of the call's steps would exceed ${maxJournalBytes} bytes. Return smaller results and errors from steps, such as an id instead of the data.`;
     this.#fail(callFailures.stateTooLarge, text);
     return false;
+  }
+
+  /** Counts the journal against the budget, and stops a call that makes the heap overflow. Its caller can resume it later. */
+  #checkMemory(): void {
+    const { budget, host } = this.#parts;
+    if (budget === undefined || this.isClosed) return;
+    budget.hold(
+      this.#reservation,
+      heapBytesPer.byte * this.#sizeBytes + heapBytesPer.entry * this.entries.length,
+    );
+    if (this.#sizeBytes <= maxSmallBytes || this.outcome !== undefined || budget.admits('present')) return;
+    budget.onRejected(host, 'journal');
+    const text =
+      "the server has no memory left for the journal of the call's steps. Repeat the call with backoff to resume it, or add servers.";
+    this.#fail(callFailures.overloaded, text);
   }
 
   #fail(code: string, message: string): void {

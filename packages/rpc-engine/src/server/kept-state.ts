@@ -43,6 +43,8 @@ export class KeptState {
   readonly drawn: readonly string[];
   /** What the cookies said of the session's history. */
   readonly historyLine: string | undefined;
+  /** The length of the old values that streams keep, because other calls have replaced them. */
+  replacedLength = 0;
   readonly #defaults: () => object;
   readonly #maxStateBytes: number;
   #openCalls = noCalls;
@@ -169,8 +171,18 @@ export class KeptState {
     return state;
   }
 
+  /** Objects with a state that it keeps although no call uses them. */
+  get spareObjects(): number {
+    return Number(this.#spare !== undefined) + Number(this.#retired !== undefined);
+  }
+
+  /** Saves memory. The next call has to decode the state again, and late changes go unreported. */
+  dropSpare(): void {
+    this.#spare = this.#retired = undefined;
+  }
+
   /** @throws TransportError invalid-argument for what cannot travel */
-  fieldsOf(state: object): Fields {
+  fieldsOf(state: object): Map<string, string> {
     return fieldsOf(state, this.shape);
   }
 
@@ -188,7 +200,7 @@ export class KeptState {
     return undefined;
   }
 
-  replaceFields(fields: Fields): CallFailure | undefined {
+  replaceFields(fields: Map<string, string>): CallFailure | undefined {
     const changed = changedNames(this.#fields, fields);
     if (changed.length === 0) return undefined;
     if (this.#openCalls.unfinished !== undefined) return blockedBy(this.#openCalls.unfinished);
@@ -196,6 +208,9 @@ export class KeptState {
     const sizeBytes = this.#measures.sizeBytesOf(this.#withCarried(fields), maxStateBytes);
     if (sizeBytes > maxStateBytes) return this.#tooLarge(sizeBytes);
     for (const name of changed) this.#changed.add(name);
+    // Streams still refer to the old texts, so an equal copy would double the memory.
+    for (const [name, text] of this.#fields)
+      if (text.length >= largeFieldLength && !changed.includes(name)) fields.set(name, text);
     this.#fields = fields;
     this.#spare = undefined;
     this.#number++;

@@ -1,6 +1,7 @@
 import type { Host } from '@rserpool/pool-engine';
 import type { CallFailure } from '../call-failures.ts';
 import type { CallMeta, CallStatus, Departure } from '../call-messages.ts';
+import type { HeldBudget } from '../held-budget.ts';
 import type { Journal } from './journal.ts';
 import type { ResultPacker } from './result-packer.ts';
 import type { Continuation } from './stream-position.ts';
@@ -94,6 +95,8 @@ export interface CallService {
   readonly outsideState?: ReadonlySet<PropertyKey> | undefined;
   /** Default: what fits into a message of ASAP. */
   readonly maxStateBytes?: number | undefined;
+  /** Counts its states and journals. Several services can share one. Default: no limit. */
+  readonly budget?: HeldBudget | undefined;
   /** Methods without a state that rather fail than run again on another server. */
   readonly once: ReadonlySet<string>;
   /** Writes results of plain data faster than JSON. Default: none are packed. */

@@ -1,6 +1,7 @@
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
-import { assignFields, changedNames, linkedNames } from '../state-fields.ts';
+import { lazyTextOf } from '../lazy-fields.ts';
+import { assignFields, changedNames, lazyNames, linkedNames } from '../state-fields.ts';
 import type { Fields } from '../state-fields.ts';
 import type { FieldWatch } from './field-watch.ts';
 import type { KeptState } from './kept-state.ts';
@@ -19,6 +20,8 @@ export class WorkingState {
   /** The kept state that the object was last brought up to. */
   #base: Fields;
   #replaced: { readonly name: string; readonly value: unknown; readonly text: unknown }[] | undefined;
+  /** Its part of the kept state's `replacedLength`. */
+  #replacedLength = 0;
   #conflict: string | undefined;
   #watch: FieldWatch | undefined;
 
@@ -72,6 +75,12 @@ export class WorkingState {
     return this.#kept.withinSize(() => this.#commit(isLast));
   }
 
+  /** Its run is over. */
+  release(): void {
+    this.#kept.replacedLength -= this.#replacedLength;
+    this.#replacedLength = 0;
+  }
+
   #commit(isLast: boolean): CallFailure | undefined {
     const kept = this.#kept;
     this.refresh();
@@ -85,19 +94,27 @@ export class WorkingState {
 
   #assign(fields: Fields, names: ReadonlySet<string>): void {
     for (const name of names) {
-      const value: unknown = Reflect.get(this.object, name);
-      if (typeof value === 'object' && (this.#replaced ??= []).length < maxReplacedValues)
-        this.#replaced.push({ name, value, text: this.#textOf(name, value) });
+      // Nothing can refer to a field that is still lazy.
+      if (lazyTextOf(this.object, name) === undefined) this.#keepReplaced(name);
       if (!fields.has(name)) Reflect.deleteProperty(this.object, name);
     }
-    assignFields(this.object, new Map([...fields].filter(([name]) => names.has(name))));
+    assignFields(this.object, new Map([...fields].filter(([name]) => names.has(name))), lazyNames(fields));
+  }
+
+  #keepReplaced(name: string): void {
+    const value: unknown = Reflect.get(this.object, name);
+    if (typeof value !== 'object' || (this.#replaced ??= []).length >= maxReplacedValues) return;
+    const [text, baseText] = [this.#textOf(name, value), this.#base.get(name)];
+    this.#replaced.push({ name, value, text: text === baseText ? baseText : text }); // one copy of an equal text is enough
+    this.#replacedLength += text?.length ?? 0;
+    this.#kept.replacedLength += text?.length ?? 0;
   }
 
   #unwatched<T>(act: () => T): T {
     return this.#watch === undefined ? act() : this.#watch.unwatched(act);
   }
 
-  #fields(): Fields {
+  #fields(): Map<string, string> {
     return this.#unwatched(() => this.#kept.fieldsOf(this.object));
   }
 

@@ -24,7 +24,10 @@ export function callLayer({ service, scheduler, meter }: ServerParts, events: Se
     lastingWork: service.steps.work,
     seal: plainCookies, // the engine of calls seals them itself
     onStateKey: events.onStateKey,
-    onProbes: (registry, _element, sessions) => meter.addTo(registry, scheduler, sessions),
+    onProbes(registry, _element, sessions) {
+      meter.addTo(registry, scheduler, sessions);
+      if (service.budget !== undefined) meter.addBudgetTo(registry, service.budget);
+    },
     onJoined(element, reports) {
       meter.recent.report((figures) => reports.figures(figures), element.signal);
       service.steps.meter = meter;

@@ -1,5 +1,5 @@
-import { callEndings, callFailures } from '@rserpool/rpc-engine';
-import type { CallEnding, CallMeter, CallScheduler } from '@rserpool/rpc-engine';
+import { callEndings, callFailures, memoryRejections } from '@rserpool/rpc-engine';
+import type { CallEnding, CallMeter, CallScheduler, HeldBudget } from '@rserpool/rpc-engine';
 import { Histogram, LabelCounter } from '@rserpool/pool/internal';
 import type { MetricRegistry, RefusedStateReason, Sample, SessionMetrics } from '@rserpool/pool/internal';
 import { RecentCalls } from './recent-calls.ts';
@@ -95,6 +95,22 @@ export class CallMetrics implements CallMeter {
     );
     registry.add('gauge', 'calls_queued', 'Calls that wait for room', () => scheduler.queuedCalls);
     this.#addStepCounters(registry);
+  }
+
+  /** All servers of a process share the budget, and so report the same figures. */
+  addBudgetTo(registry: MetricRegistry, budget: HeldBudget): void {
+    registry.add(
+      'gauge',
+      'memory_budget_used_ratio',
+      "The share of the process's memory budget that states, journals and slow subscribers take; near 1, it refuses sessions",
+      () => budget.usedBytes / budget.limitBytes,
+    );
+    registry.add(
+      'counter',
+      'memory_rejections_total',
+      'What the process has refused or ended because that budget or its heap was full, by kind',
+      () => memoryRejections.map((kind): Sample => [{ kind }, budget.rejections[kind]]),
+    );
   }
 
   onUnfinished(method: string): void {

@@ -1,5 +1,5 @@
-import { usageError } from '@rserpool/rpc-engine';
-import type { RunningCall, ServedCall } from '@rserpool/rpc-engine';
+import { callFailures, usageError } from '@rserpool/rpc-engine';
+import type { HeldBudget, RunningCall, ServedCall } from '@rserpool/rpc-engine';
 import { ErrorCode } from '@rserpool/pool';
 import { CallError } from '../calls/call-error.ts';
 import type { Call } from '../calls/call-types.ts';
@@ -7,6 +7,7 @@ import { Cancellation } from './cancellation.ts';
 import { itemQueue } from '../client/item-reader.ts';
 import type { ItemQueue } from '../client/item-reader.ts';
 import { readOnce } from './read-once.ts';
+import { SubscriberQueue } from './subscriber-queue.ts';
 import { CallSteps } from '../steps/call-steps.ts';
 import type { StepSettings } from '../steps/call-steps.ts';
 import type { Invocation } from '../steps/invocation.ts';
@@ -16,6 +17,11 @@ import type { StepFunction, StreamFunction } from '../steps/step-types.ts';
 export const declareLive = Symbol.for('rserpool.declareLive');
 
 const ignore = (): void => undefined;
+
+export interface CallSettings extends StepSettings {
+  /** Undefined with `memoryBudget: false`. */
+  readonly budget: HeldBudget | undefined;
+}
 
 /**
  * A handler's {@link Call}. Add no public instance member, since applications own all other names on it: offer a new feature as a function
@@ -27,6 +33,7 @@ export class HandlerCall implements RunningCall {
   readonly #served: ServedCall;
   readonly #cancellation = new Cancellation();
   readonly #steps: CallSteps;
+  readonly #budget: HeldBudget | undefined;
   /** Undefined once the handler, its hooks and its steps have ended, or have become a stream. */
   #onRest: (() => void) | undefined = ignore;
   #hasReadKey = false;
@@ -36,9 +43,10 @@ export class HandlerCall implements RunningCall {
   #isLive = false;
   #parts: ItemQueue | undefined;
 
-  constructor(served: ServedCall, pool: string, context: unknown, settings: StepSettings) {
+  constructor(served: ServedCall, pool: string, context: unknown, settings: CallSettings) {
     this.#steps = new CallSteps(served, this, this.#cancellation, settings);
     this.#served = served;
+    this.#budget = settings.budget;
     this.pool = pool;
     this.context = context;
   }
@@ -197,8 +205,15 @@ export class HandlerCall implements RunningCall {
       await items[Symbol.asyncIterator]().return?.();
       return;
     }
+    let tooSlow: CallError | undefined;
+    const queue = new SubscriberQueue(items, {
+      host: served.host,
+      budget: this.#budget,
+      isPaced,
+      onTooSlow: (cause) => (tooSlow = this.#endAsTooSlow(cause)),
+    });
     try {
-      for await (const item of items) {
+      for await (const item of queue) {
         if (invocation?.hasReachedSteps === true) {
           if (await invocation.onItem(item, () => (served.item(item, true) ? undefined : this.#credit())))
             continue;
@@ -206,14 +221,17 @@ export class HandlerCall implements RunningCall {
         }
         if (invocation !== undefined) invocation.plainItems++;
         this.#continues();
-        if (!served.item(item)) await this.#credit();
+        if (!served.item(item)) await (this.#isLive ? queue.awaitReader(this.#credit()) : this.#credit());
         if (!this.#isCancelled) continue;
         this.#cancellation.fire();
         break; // ends the generator too
       }
     } catch (thrown) {
       if (!steps.isStop(thrown)) throw thrown;
+    } finally {
+      queue.close();
     }
+    if (tooSlow !== undefined) throw tooSlow;
     this.#continues();
   }
 
@@ -253,6 +271,15 @@ export class HandlerCall implements RunningCall {
       throw usageError(
         `${this.method}: a stream that reads 'call.received' can neither have side effects nor change the state. Use 'call.step' and 'call.stream' instead.`,
       );
+  }
+
+  /** Tells the reader first, since the handler's cleanup may take long. @returns the error for the hooks */
+  #endAsTooSlow(cause: string): CallError {
+    const code = callFailures.tooSlow;
+    const message = `${this.method}: the reader has fallen behind, and ${cause}. Later items are lost. Subscribe again, and read faster.`;
+    this.#served.fail({ code, message });
+    this.onCancel();
+    return new CallError(code, message);
   }
 
   /** @returns false if it has left instead */

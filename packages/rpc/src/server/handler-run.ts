@@ -10,18 +10,19 @@ import { CallError, isChosenFailure } from '../calls/call-error.ts';
 import { checkedInput } from './contracts.ts';
 import type { StandardSchema } from './contracts.ts';
 import { HandlerCall } from './handler-call.ts';
+import type { CallSettings } from './handler-call.ts';
 import { isStream, streamEnd } from '../calls/hooks.ts';
 import type { ItemMapper, ServerHook } from '../calls/hooks.ts';
 import { innerMessageOf, wouldMislead } from './inner-errors.ts';
 import type { Method } from './served-methods.ts';
 import { rejectStreamChange } from './server-hooks.ts';
-import type { CallSteps, StepSettings } from '../steps/call-steps.ts';
+import type { CallSteps } from '../steps/call-steps.ts';
 import type { Invocation } from '../steps/invocation.ts';
 import { rejectionOfErrorData } from '../steps/recorded-value.ts';
 import { isMeantForCaller, shownMessage } from './shown-message.ts';
 
 /** A method, and all that its calls need. */
-export interface Handler extends StepSettings {
+export interface Handler extends CallSettings {
   readonly method: Method;
   /** Undefined for a class: the method then runs on the state. */
   readonly target: object | undefined;

@@ -1,13 +1,14 @@
 import { types } from 'node:util';
 import { ResultPacker, usageError } from '@rserpool/rpc-engine';
-import type { CallService, RunningCall, ServedCall } from '@rserpool/rpc-engine';
+import type { CallService, HeldBudget, RunningCall, ServedCall } from '@rserpool/rpc-engine';
 import type { Log } from '@rserpool/pool';
 import { wrongArgument } from '@rserpool/pool/internal';
 import { schemasOf } from './contracts.ts';
 import { HandlerCall } from './handler-call.ts';
 import { HandlerRun } from './handler-run.ts';
 import type { Handler } from './handler-run.ts';
-import type { ServiceOptions } from './serve-options.ts';
+import { heapBudgets } from './heap-budgets.ts';
+import type { ServeOptions, ServiceOptions } from './serve-options.ts';
 import { ancestryOf, checkNames, servedMethods, wrongHandler } from './served-methods.ts';
 import { serverHookOf } from './server-hooks.ts';
 import { checkStateClass } from './state-class.ts';
@@ -26,6 +27,7 @@ export class Handlers implements CallService {
   readonly migrate: CallService['migrate'];
   readonly packer = new ResultPacker({ types });
   readonly maxStateBytes: number | undefined;
+  readonly budget: HeldBudget | undefined;
   readonly hasOwners: boolean;
   readonly steps = new StepMonitor();
   readonly busy = { runs: 0 };
@@ -40,7 +42,7 @@ export class Handlers implements CallService {
   constructor(
     pool: string,
     handlers: unknown,
-    options: ServiceOptions<object, unknown>,
+    options: ServiceOptions<object, unknown> & Pick<ServeOptions, 'memoryBudget'>,
     log: Log,
     testing?: StepTestOptions,
   ) {
@@ -56,6 +58,7 @@ export class Handlers implements CallService {
     checkFit(options, methods, Session !== undefined);
     const schemas = schemasOf(inputs, methods);
     const hook = serverHookOf(around);
+    this.budget = options.memoryBudget === false ? undefined : heapBudgets().held;
     for (const [name, method] of methods) {
       this.#handlers.set(name, {
         method,
@@ -70,6 +73,7 @@ export class Handlers implements CallService {
         ownerOf: options.owner,
         log,
         busy: this.busy,
+        budget: this.budget,
       });
     }
     this.maxStateBytes = options.maxStateBytes;

@@ -9,6 +9,8 @@ import { declareLive } from './handler-call.ts';
  * are missed**, and so are those that had not yet reached the client. If none may be lost, read them from a stored log and skip the first
  * `call.received` instead.
  *
+ * A reader that falls behind gets the error 'too-slow' once 16 MiB of events wait for it, or when the server runs short of memory.
+ *
  * A live stream can neither have steps nor change the session state.
  * @throws TypeError after the first item or step, outside of the handler, or if the argument is not the handler's Call
  * @example

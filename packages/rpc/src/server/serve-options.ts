@@ -130,9 +130,9 @@ export interface ServeOptions<H = object, Context = never>
    */
   readonly adaptiveConcurrency?: boolean | undefined;
   /**
-   * Protects the heap. Once half of it is in use, large concurrent inputs wait, go to another server, or fail with 'overloaded'. `false`
-   * turns this off, for a process whose own data fills half of its heap and whose callers are trusted: a flood of inputs can then crash
-   * it. The size limits of a single request still apply. Default: true.
+   * Protects the heap. Once about half of it is in use, new sessions and large concurrent inputs wait, go to another server, or fail with
+   * 'overloaded'. `false` turns this off, for a process whose own data fills half of its heap and whose callers are trusted: inputs, states,
+   * journals and slow subscribers can then crash it. The size limits of a single request still apply. Default: true.
    */
   readonly memoryBudget?: boolean | undefined;
   /** How many streams may be open at the same time. Further streams fail with 'overloaded'. Default: 10,000. */
