@@ -43,7 +43,9 @@ export type { QuarantineOptions, QuarantineOwner } from './session/losses/quaran
 export {
   ServerLosses,
   defaultMaxDeliveryAttempts,
+  firstSuspectLoss,
   lossesText,
   pauseAfterLossMs,
 } from './session/losses/server-losses.ts';
 export type { LossCounts } from './session/losses/server-losses.ts';
+export { Survivors } from './session/losses/survivors.ts';
