@@ -1,6 +1,7 @@
 import { Histogram, LabelCounter, MetricRegistry } from '@rserpool/pool/internal';
 import type { MetricLabels, Sample } from '@rserpool/pool/internal';
 import type { ServerUsage } from './engines/balancer.ts';
+import { idempotentMethods } from './engines/request-losses.ts';
 import type { FollowedPool } from './pools/followed-pool.ts';
 
 const latencySeconds = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
@@ -28,6 +29,8 @@ export class GatewayMetrics {
   readonly refusals = new LabelCounter<string>('reason');
   /** By HTTP status or DNS response code. */
   readonly responses = new LabelCounter<number | string>('code');
+  /** HTTP requests that have lost two servers. Only idempotent ones are repeated, so these are all the methods. */
+  readonly givenUp = new LabelCounter<string>('method', idempotentMethods);
   readonly #pools: readonly FollowedPool[];
   /** By the balancer's record of a server, which goes when the server has left and has no more clients. */
   readonly #answers = new WeakMap<ServerUsage, ServerAnswers>();
@@ -73,11 +76,14 @@ export class GatewayMetrics {
     );
   }
 
-  /** Adds the metrics by server. Only a proxy has them, since it alone sees the servers answer. */
+  /** Adds the metrics about servers. Only a proxy has them, since it alone sees the servers answer. */
   countByServer(): void {
     if (this.#countsByServer) return;
     this.#countsByServer = true;
     const { registry } = this;
+    registry.add('counter', 'poison_requests_total', 'HTTP requests that have lost two servers', () =>
+      this.givenUp.samples({ outcome: 'gave-up' }),
+    );
     registry.add('gauge', 'server_active', 'Requests, connections or flows under way', () =>
       this.#servers().map(({ labels, usage }) => [labels, usage.active]),
     );

@@ -74,10 +74,10 @@ test('a GET is not repeated once its client has a part of the response', async (
   expect(second).not.toHaveBeenCalled();
 });
 
-test('a request that kills its servers gets three of them', async () => {
+test('a request that kills its servers gets two of them', async () => {
   const counted = vi.fn(crash);
   const { url } = await proxyTo(await Promise.all([1, 2, 3, 4].map(() => serving(counted))));
-  expect([(await fetch(url)).status, counted.mock.calls.length]).toEqual([502, 3]);
+  expect([(await fetch(url)).status, counted.mock.calls.length]).toEqual([502, 2]);
 });
 
 test.each(['Content-Length: 9\r\n\r\nhalf', 'Transfer-Encoding: chunked\r\n\r\n4\r\nhalf\r\n'])(

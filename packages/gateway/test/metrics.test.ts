@@ -17,6 +17,9 @@ test('before any traffic, a proxy has its totals and those of its pools and serv
     'rserpool_gateway_servers{pool="Web"} 1',
     'rserpool_gateway_stale{pool="Web"} 0',
     'rserpool_gateway_connect_failures_total{pool="Web"} 0',
+    ...['GET', 'HEAD', 'OPTIONS', 'TRACE', 'PUT', 'DELETE'].map(
+      (method) => `rserpool_gateway_poison_requests_total{outcome="gave-up",method="${method}"} 0`,
+    ),
     'rserpool_gateway_server_active{pool="Web",server="127.0.0.1:8080"} 0',
     'rserpool_gateway_server_avoided{pool="Web",server="127.0.0.1:8080"} 0',
     'rserpool_gateway_server_selections_total{pool="Web",server="127.0.0.1:8080"} 0',

@@ -17,6 +17,8 @@ export interface Placement extends Pick<Wishes, 'avoid' | 'stickyKey' | 'first'>
   readonly pool: FollowedPool;
   /** The request must have this client's own connection. */
   readonly login?: Login | undefined;
+  /** An earlier attempt has failed. The request waits for a sign of life, and takes a new connection, which cannot be stale. */
+  readonly isRepeat?: boolean;
   /** The request is about to be sent. */
   onPlaced(server: Server): void;
 }
@@ -69,7 +71,7 @@ export class BalancingAgent extends Agent {
       nodeAgent.addRequest.call(agent, request, options);
       return;
     }
-    const { pool, login, avoid, stickyKey, first } = placement;
+    const { pool, login, avoid, stickyKey, first, isRepeat = false } = placement;
     const place = async (server: Server, release: () => void): Promise<void> => {
       pool.balancer.putOnTrial(server);
       const fresh: Socket[] = [];
@@ -83,8 +85,9 @@ export class BalancingAgent extends Agent {
           takeSocket: () => fresh.pop(),
         },
       );
-      if (!agent.freeSockets[agent.getName(placed)]?.some(({ destroyed }) => !destroyed)) {
-        const socket = await pool.connectTo(server);
+      const idleSockets = (): readonly Socket[] => agent.freeSockets[agent.getName(placed)] ?? [];
+      if (isRepeat || idleSockets().every(({ destroyed }) => destroyed)) {
+        const socket = await (isRepeat ? pool.connectToLive(server) : pool.connectTo(server));
         if (request.destroyed) {
           socket.destroy();
           release();
@@ -93,6 +96,7 @@ export class BalancingAgent extends Agent {
         }
         login?.hold(server, socket);
         fresh.push(socket);
+        if (isRepeat) for (const idle of idleSockets()) idle.destroy(); // Node would prefer them
       }
       // Node emits this event twice if a server answers early and closes during an upload.
       request.once('close', () => {

@@ -9,7 +9,7 @@ import type { Labels } from '@rserpool/wire';
 import { type Balance, Balancer, defaultDrainMs, type Failure } from '../engines/balancer.ts';
 import { type Server, serversOf } from '../engines/server.ts';
 import { invalid } from '../gateway-error.ts';
-import { dialServer, isSilence, reset, testConnection } from './sockets.ts';
+import { awaitSignOfLife, dialServer, isSilence, reset, testConnection } from './sockets.ts';
 
 /** How to find a pool's servers and connect to them; all are optional. */
 export interface FollowOptions extends Omit<PoolUserOptions, 'subscribe' | 'items' | 'staleCacheMs'> {
@@ -228,6 +228,18 @@ export class FollowedPool {
     const onEnded = this.user.noteConnection(this.name, server.elementId);
     if (onEnded !== undefined) socket.once('close', onEnded);
     return socket.once('close', this.balancer.attach(server, cut));
+  }
+
+  /** Connects like {@link connectTo}, once the server has shown that it is not in the middle of dying. */
+  async connectToLive(server: Server): Promise<Socket> {
+    await awaitSignOfLife(server, this.#connectTimeoutMs);
+    return this.connectTo(server);
+  }
+
+  /** Whether an operator has drained the server, or it has announced that it is leaving. */
+  isDraining({ elementId }: Server): boolean {
+    const state = this.user.outOfService(this.name).get(elementId);
+    return state === 'drained' || state === 'leaving';
   }
 
   /** A listed server is not reported: its registrar would ask its `register` process, which checks it anyway. */

@@ -48,6 +48,18 @@ export async function dialServer(
   throw failure;
 }
 
+/**
+ * Waits until a server has closed an empty connection, or for `timeoutMs` if it is busy. The kernel goes on accepting connections for a
+ * process that it is tearing down, so only a connection that opens after this one shows that the server is alive.
+ * @throws what {@link dialServer} throws
+ */
+export async function awaitSignOfLife(server: Server, timeoutMs: number): Promise<void> {
+  const socket = await dialServer(server, timeoutMs);
+  const timer = setTimeout(() => socket.destroy(), timeoutMs);
+  await new Promise((resolve) => socket.once('close', resolve).resume().end());
+  clearTimeout(timer);
+}
+
 /** A `ConnectionTest` over TCP. */
 export function testConnection(server: Server, timeoutMs: number, onEnd: (isSilent: boolean) => void): Timer {
   const cancelled = new AbortController();

@@ -2,8 +2,10 @@ import { request as httpRequest, STATUS_CODES } from 'node:http';
 import type { Agent, ClientRequest, IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { RSerPoolError } from '@rserpool/pool';
+import { lossesText } from '@rserpool/pool-engine/internal';
 import { messageOf } from '@rserpool/runtime';
 import type { Failure } from '../engines/balancer.ts';
+import { idempotentMethods, RequestLosses, safeMethods } from '../engines/request-losses.ts';
 import type { Server } from '../engines/server.ts';
 import { maxHeaderBytes } from '../http-listener.ts';
 import type { ListenOptions } from '../listener.ts';
@@ -15,16 +17,11 @@ import type { ServerCookie } from './server-cookie.ts';
 import { type BodyLimits, isEventStream, watchResponse } from './stalled-body.ts';
 import type { Outcome, Visit } from './visit.ts';
 
-/** RFC 9110 section 9.2.1. */
-const safe = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE']);
-/** RFC 9110 section 9.2.2. */
-const idempotent = new Set([...safe, 'PUT', 'DELETE']);
-/** A request that crashes its server must not take the whole pool with it. */
-const maxAttempts = 3;
 /** A larger request body is not kept, so its request is not repeated. */
 const maxKeptBytes = 65_536;
 /** A response is held back up to these limits: while the client has seen nothing, another can replace it. */
 const hold = { maxBytes: 262_144, maxMs: 250 };
+const maxLoggedPathLength = 200;
 
 interface ExchangeOptions extends Pick<ListenOptions, 'metrics' | 'log'>, BodyLimits {
   readonly agent: Agent;
@@ -48,10 +45,13 @@ export class HttpExchange {
   readonly #used = new Set<string>();
   /** The body so far; undefined if the request must not be repeated. */
   #kept: Buffer[] | undefined;
-  #attempts = 0;
+  /** Undefined until an attempt has failed. */
+  #losses: RequestLosses | undefined;
   /** The attempt under way. Events of earlier ones are ignored. */
   #current: ClientRequest | undefined;
-  /** The server of that attempt, until it has been judged. */
+  /** The server of that attempt, once it has one. */
+  #server: Server | undefined;
+  /** The same, until it has been judged. */
   #unjudged: Server | undefined;
   #placedAtMs = 0;
   #hasTimedOut = false;
@@ -60,7 +60,7 @@ export class HttpExchange {
   constructor(options: ExchangeOptions, forwarding: Forwarding) {
     this.#options = options;
     this.#forwarding = forwarding;
-    if (idempotent.has(forwarding.request.method ?? '')) this.#kept = [];
+    if (idempotentMethods.includes(forwarding.request.method ?? '')) this.#kept = [];
     forwarding.response.on('close', () => this.#onClientDone());
   }
 
@@ -91,24 +91,26 @@ export class HttpExchange {
     const { agent, pool, cookie, timeoutMs, bodyTimeoutMs = 0 } = this.#options;
     const onPlaced = (server: Server): void => {
       this.#used.add(server.address);
-      this.#unjudged = server;
+      this.#losses?.onPlaced(server);
+      this.#server = this.#unjudged = server;
       this.#placedAtMs = performance.now();
       visit.placed(server);
     };
-    const first = (): Server | undefined => cookie?.serverOf(request);
+    const first = (): Server | undefined => this.#losses?.doubted ?? cookie?.serverOf(request);
+    const isRepeat = this.#losses !== undefined;
     const options: BalancedRequestOptions = {
       agent,
       method: request.method,
       path: request.url,
       headers,
       maxHeaderSize: maxHeaderBytes,
-      placement: { pool, avoid: this.#used, stickyKey, login, first, onPlaced },
+      placement: { pool, avoid: this.#used, stickyKey, login, first, isRepeat, onPlaced },
     };
     const attempt = httpRequest(options);
     attempt.maxHeadersCount = 0;
     this.#current = attempt;
-    this.#attempts++;
-    const onClose = (): void => this.#failed(attempt, new Error('closed without a response'));
+    const onClose = (): void =>
+      this.#failed(attempt, new Error('closed without a response'), attempt.reusedSocket);
     let limitMs = hasBody(request) && bodyTimeoutMs > 0 ? bodyTimeoutMs : timeoutMs;
     attempt.setTimeout(limitMs, () => this.#timedOut(attempt, limitMs));
     let received: IncomingMessage | undefined;
@@ -116,7 +118,8 @@ export class HttpExchange {
       attempt.on('finish', () => received ?? attempt.setTimeout((limitMs = timeoutMs)));
     attempt.on('close', onClose).on('error', (error) => {
       // A server may refuse an upload and close. The write that then fails must not hide its answer.
-      if (received?.complete !== true) this.#failed(attempt, error);
+      if (received?.complete !== true)
+        this.#failed(attempt, error, attempt.reusedSocket && received === undefined);
     });
     attempt.on('response', (answer) => {
       received = answer;
@@ -150,7 +153,7 @@ export class HttpExchange {
     this.#forwarding.visit.answered(answer.statusCode);
     if (answer.statusCode === 503) this.#judge('unavailable');
     else if (isEndless) this.#judge('works');
-    answer.on('error', (error) => this.#failed(attempt, error));
+    answer.on('error', (error) => this.#failed(attempt, error, false));
     if (this.#kept === undefined || isEndless) {
       this.#respond(answer, []);
       return;
@@ -193,12 +196,15 @@ export class HttpExchange {
     watchResponse(this.#options, answer, response, (side, limitMs) => this.#stalled(side, limitMs));
   }
 
-  #failed(attempt: ClientRequest, error: Error): void {
+  /** @param mayBeStale the server may have closed the connection as idle, before the request came */
+  #failed(attempt: ClientRequest, error: Error, mayBeStale: boolean): void {
     // A proxy that ends closes both sides, and the server's may report first.
     if (attempt !== this.#current || this.#forwarding.request.socket.destroyed) return;
     this.#judge('hang-up');
     if (!(error instanceof RSerPoolError)) {
-      if (this.#kept !== undefined && this.#attempts < maxAttempts) this.#repeat();
+      const losses = this.#countFailure(mayBeStale);
+      if (losses.hasGivenUp) this.#stopAfterLosses(502, losses);
+      else if (this.#kept !== undefined && losses.mayRepeat) this.#repeat();
       else
         this.#giveUp(
           502,
@@ -218,11 +224,33 @@ export class HttpExchange {
       return;
     }
     this.#judge('timeout');
-    const mayRepeat = !this.#hasTimedOut && this.#kept !== undefined && this.#attempts < maxAttempts;
-    this.#hasTimedOut = true;
+    const losses = this.#countFailure(false);
     // A server that wakes up may still act on the request, and a late PUT or DELETE would undo newer ones.
-    if (mayRepeat && safe.has(request.method ?? '') && this.#hasBetterServer()) this.#repeat();
+    const isSafe = this.#kept !== undefined && safeMethods.includes(request.method ?? '');
+    const mayRepeat = isSafe && !this.#hasTimedOut && losses.mayRepeat;
+    this.#hasTimedOut = true;
+    if (losses.hasGivenUp) this.#stopAfterLosses(504, losses);
+    else if (mayRepeat && this.#hasBetterServer()) this.#repeat();
     else this.#giveUp(504, 'server-timeout', `no response within ${limitMs} ms`);
+  }
+
+  #countFailure(mayBeStale: boolean): RequestLosses {
+    const losses = (this.#losses ??= new RequestLosses());
+    const server = this.#server;
+    if (server === undefined || this.#options.pool.isDraining(server)) losses.onHarmlessFailure();
+    else if (mayBeStale) losses.onDoubt(server);
+    else losses.onLoss(server);
+    return losses;
+  }
+
+  #stopAfterLosses(status: number, { servers }: RequestLosses): void {
+    const { log, metrics, pool } = this.#options;
+    const { method = '', url = '' } = this.#forwarding.request;
+    metrics.givenUp.count(method);
+    const details = { outcome: 'gave-up', pool: pool.name, method, path: pathOf(url), servers };
+    log('warn', 'servers lost during request', details);
+    const text = `${lossesText(servers.length)} while they had this request, so it is not sent again`;
+    this.#giveUp(status, 'gave-up', text);
   }
 
   #hasBetterServer(): boolean {
@@ -269,7 +297,7 @@ export class HttpExchange {
     this.#forwarding.request.unpipe().resume(); // a client may read only once it has sent everything
     this.#current?.destroy();
     this.#current = undefined;
-    this.#unjudged = undefined;
+    this.#server = this.#unjudged = undefined;
   }
 
   #giveUp(status: number, outcome: Outcome, text: string): void {
@@ -287,6 +315,11 @@ export class HttpExchange {
     const headers = { 'Content-Type': 'text/plain; charset=utf-8', 'Content-Length': visit.responseBytes };
     response.writeHead(status, STATUS_CODES[status], headers).end(body);
   }
+}
+
+/** For the log: without the query, parameters such as `;jsessionid`, and the authority of an absolute URL, which can all hold secrets. */
+function pathOf(url: string): string {
+  return url.replace(/^\w+:\/\/[^/?#]*|[?#;].*/g, '').slice(0, maxLoggedPathLength);
 }
 
 /** Passes what is left of a body, and its trailers. */

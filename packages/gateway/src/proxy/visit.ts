@@ -5,7 +5,14 @@ import type { FollowedPool } from '../pools/followed-pool.ts';
 
 /** How a request, connection or flow has ended. */
 export type Outcome =
-  'ok' | 'refused' | 'no-server' | 'server-failed' | 'server-timeout' | 'client-left' | 'client-timeout';
+  | 'ok'
+  | 'refused'
+  | 'no-server'
+  | 'server-failed'
+  | 'server-timeout'
+  | 'gave-up'
+  | 'client-left'
+  | 'client-timeout';
 
 export interface VisitOptions extends Pick<ListenOptions, 'metrics'> {
   /** Gets a line of JSON, without its line break, for each request, connection or flow that has ended. */
