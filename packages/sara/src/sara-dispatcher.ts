@@ -3,6 +3,7 @@ import { isIP } from 'node:net';
 import { NodeHost, silent } from '@rserpool/pool';
 import { eventLoopMeter } from '@rserpool/runtime';
 import { withinNetworks } from '@rserpool/runtime/networks';
+import { noOutages } from './availability/outages.ts';
 import { questions } from './availability/probe-lines.ts';
 import { probeIntervalMs } from './availability/server-health.ts';
 import type { Health, HealthOptions } from './availability/server-health.ts';
@@ -161,6 +162,7 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
       refused: refusals.counts,
       dropped: refusals.dropped,
       ended: this.#ended,
+      givenUp: refusals.givenUp,
     };
   }
 
@@ -215,12 +217,15 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
       isAllowed: allow === undefined ? () => true : withinNetworks(allow),
       isExempt: withinNetworks(sourceLimitExempt),
       isTrunk: withinNetworks(trunkNetworks),
-      findServers: (onFound) => {
+      findServers: (onFound, isAfterLoss = false) => {
         this.#partnership?.onRequest();
-        void this.#servers.forCall().then((servers) => onFound(this.#plane.usable(servers)));
+        const finding = isAfterLoss ? this.#servers.afterLoss() : this.#servers.forCall();
+        void finding.then((servers) => onFound(this.#plane.usable(servers)));
       },
       knownServers: () => this.#servers.known,
       isDead: (elementId) => this.#isDead(elementId),
+      outagesOf: (elementId) => this.#servers.probeOf(elementId)?.state.outages ?? noOutages,
+      probeSoon: (elementId) => this.#servers.probeOf(elementId)?.askSoon(),
       lookUp: (uri, onFound) => void dns.find(uri).then(onFound),
       // Unless the data plane has these.
       sendSip: () => undefined,

@@ -56,6 +56,8 @@ export const statusSchema = z.object({
   }),
   dropped: counts,
   ended: counts,
+  /** Requests that have lost two servers, by method. A dispatcher of 0.8.0 does not count them. */
+  givenUp: counts.optional(),
 });
 
 /** What a dispatcher does, for those who operate it. */

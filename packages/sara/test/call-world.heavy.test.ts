@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { runCallWorld } from './call-world.ts';
+import { runPoisonWorld } from './poison-world.ts';
 import { runRoamingWorld } from './roaming-world.ts';
 
 /** `SARA_WORLDS=1000 npx vitest run packages/sara/test/call-world` looks for more. */
@@ -34,6 +35,17 @@ test(
       'told on TCP',
       'told on UDP',
     ]);
+  },
+  120_000 + 3_000 * worlds,
+);
+
+test(
+  'an INVITE that kills its servers spares the third, whose calls go on',
+  async () => {
+    const kills = new Set<number>();
+    for (let seed = firstSeed; seed < firstSeed + worlds; seed++)
+      for (const count of await runPoisonWorld(seed)) kills.add(count);
+    expect(Math.max(...kills)).toBe(2);
   },
   120_000 + 3_000 * worlds,
 );

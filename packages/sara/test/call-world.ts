@@ -9,6 +9,7 @@ import {
   WorldViolation,
 } from '@rserpool/virtual-network';
 import type { RandomStream, VirtualNode } from '@rserpool/virtual-network';
+import { noOutages, Outages } from '../src/availability/outages.ts';
 import { PartnerLink } from '../src/recovery/partner-link.ts';
 import { Partnership } from '../src/recovery/partnership.ts';
 import type { Address, SipAddress } from '../src/sessions/address.ts';
@@ -101,6 +102,8 @@ export class CallWorld {
   /** What has happened to those. */
   readonly deskEvents = new Set<string>();
   readonly roamingPhones = new Map<string, RoamingPhone>();
+  /** By Call-ID: the servers that an INVITE has killed. It kills each that it reaches. */
+  readonly poison = new Map<string, VirtualServer[]>();
   /** Of both dispatchers. */
   readonly options: Partial<DispatcherOptions>;
   connectionCount = 0;
@@ -144,9 +147,11 @@ export class CallWorld {
   }
 
   /** Somebody dials. */
-  call(): void {
+  call(): VirtualCaller {
     const number = this.callers.length;
-    this.callers.push(new VirtualCaller(this, `10.1.${number >> 8}.${number & 255}`));
+    const caller = new VirtualCaller(this, `10.1.${number >> 8}.${number & 255}`);
+    this.callers.push(caller);
+    return caller;
   }
 
   /** A phone does something else than a plain call. */
@@ -229,6 +234,8 @@ export class VirtualDispatcher implements Receiver, ConnectionEnd {
   readonly #associations: Association[] = [];
   readonly #flows = new Flows<VirtualConnection>();
   readonly #connections = new Set<VirtualConnection>();
+  /** By element identifier. */
+  readonly #outages = new Map<number, Outages>();
   #silentProbes = 0;
 
   constructor(world: CallWorld, index: 0 | 1) {
@@ -247,6 +254,7 @@ export class VirtualDispatcher implements Receiver, ConnectionEnd {
       knownServers: () => world.servers.map(({ address }) => address),
       mayLackCalls: () => this.#partnership.mayLackCalls,
       isDead: (elementId) => world.allServers.get(elementId)?.seemsDead === true,
+      outagesOf: (elementId) => this.#outages.get(elementId) ?? noOutages,
       takePorts: () => {
         let port = 20_000 + 4 * (world.random.nextUint32() % 5_000);
         while (this.ports.has(port)) port += 4;
@@ -293,6 +301,7 @@ export class VirtualDispatcher implements Receiver, ConnectionEnd {
     const link = new PartnerLink(host, { connect }, partner, this.#partnership);
     void port.listen(at(dispatcherHosts[index]), (association) => link.accept(this.#keep(association)));
     const probe = (): void => {
+      for (const server of world.servers) this.#probe(server);
       if (this.#partnership.isActive())
         for (const server of world.allServers.values()) this.#lookAfter(server);
       const { node } = world.dispatchers[index === 0 ? 1 : 0];
@@ -354,6 +363,13 @@ export class VirtualDispatcher implements Receiver, ConnectionEnd {
     this.dispatcher.onConnectionEnded(connection.peer.connection, true);
   }
 
+  #probe({ elementId, node }: VirtualServer): void {
+    const outages = this.#outages.get(elementId) ?? new Outages();
+    this.#outages.set(elementId, outages);
+    outages.onAsked();
+    if (node.alive) outages.onAnswer();
+  }
+
   #lookAfter(server: VirtualServer): void {
     const { seemsDead, isDraining, elementId, host } = server;
     const { calls } = this.dispatcher;
@@ -377,15 +393,22 @@ export class VirtualDispatcher implements Receiver, ConnectionEnd {
   }
 }
 
-function callAllTheTime(world: CallWorld): () => void {
+function beginAnything(world: CallWorld): void {
+  const choice = world.random.nextUint32() % 20;
+  if (choice === 0) world.openOffice();
+  if (choice === 2) world.addDeskPhone();
+  if (choice % 4 === 1) world.converse();
+  else world.call();
+}
+
+export function callAllTheTime(
+  world: CallWorld,
+  begin: (world: CallWorld) => void = beginAnything,
+): () => void {
   let isOver = false;
   const callLater = (): void => {
     if (isOver) return;
-    const choice = world.random.nextUint32() % 20;
-    if (choice === 0) world.openOffice();
-    if (choice === 2) world.addDeskPhone();
-    if (choice % 4 === 1) world.converse();
-    else world.call();
+    begin(world);
     world.clock.setTimer(world.random.nextExponential(300), callLater);
   };
   callLater();
@@ -456,7 +479,7 @@ function causeFault(world: CallWorld): void {
   } else if (server.seemsDead) restart(world, server);
 }
 
-function restart(world: CallWorld, server: VirtualServer): void {
+export function restart(world: CallWorld, server: VirtualServer): void {
   const index = world.servers.indexOf(server);
   if (index >= 0) world.servers[index] = world.newServer(server.host);
 }

@@ -1,4 +1,5 @@
 import type { Host } from '@rserpool/pool-engine';
+import { noOutages } from '../src/availability/outages.ts';
 import type { CallTableEvents } from '../src/sessions/call-table.ts';
 import type { DispatcherHost } from '../src/sessions/protocol.ts';
 
@@ -19,6 +20,8 @@ export function testHost(base: Host, given: Partial<DispatcherHost>): Dispatcher
     findServers: (onFound) => onFound([]),
     knownServers: () => [],
     isDead: () => false,
+    outagesOf: () => noOutages,
+    probeSoon: () => undefined,
     lookUp: (_uri, onFound) => onFound(undefined),
   };
   return Object.assign(base, defaults, given);

@@ -118,7 +118,11 @@ export class VirtualServer implements Receiver {
   #onRequest(request: SipMessage): void {
     const id = headerOf(request, 'Call-ID');
     const call = this.calls.get(id);
-    if (request.method === 'INVITE') {
+    const victims = this.#world.poison.get(id);
+    if (request.method === 'INVITE' && victims !== undefined) {
+      victims.push(this);
+      this.kill();
+    } else if (request.method === 'INVITE') {
       if (call !== undefined) this.#onInviteAgain(id, call, request);
       else if (![...this.#callIds.values()].includes(id)) this.#ring(id, request);
     } else if (request.method === 'ACK') {

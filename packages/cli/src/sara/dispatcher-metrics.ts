@@ -54,6 +54,9 @@ export function dispatcherMetrics(read: () => DispatcherStatus): MetricRegistry 
     'Messages and packets that were dropped or rejected, by reason',
     () => byReason(read().dropped),
   );
+  registry.add('counter', 'poison_requests_total', 'Requests that have lost two servers, by method', () =>
+    Object.entries(read().givenUp ?? {}).map(([method, count]) => [{ outcome: 'gave-up', method }, count]),
+  );
   return registry;
 }
 

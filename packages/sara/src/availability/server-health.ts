@@ -1,3 +1,5 @@
+import { Outages } from './outages.ts';
+
 export const probeIntervalMs = 200;
 
 export interface HealthOptions {
@@ -23,6 +25,7 @@ const pauseMs = 30_000;
 export class ServerHealth {
   /** One that never answers may not know OPTIONS, and counts as up while the pool vouches for it. */
   isInPool = true;
+  readonly outages = new Outages();
   readonly #options: HealthOptions;
   /** Questions are counted instead of time, so that a pause of this process is no silence of the server. */
   #unanswered = 0;
@@ -54,24 +57,30 @@ export class ServerHealth {
   }
 
   onAsked(): void {
+    this.outages.onAsked();
     this.#unanswered = this.#last === 'nothing' && this.isInPool ? 0 : this.#unanswered + 1;
     this.#missed = this.#last === 'closed' ? this.#missed + 1 : this.#unanswered;
     // The port was closed when it was last asked, and now nothing says so: a server without OPTIONS may be back.
-    if (this.#last === 'closed' && this.isInPool && this.#unanswered * probeIntervalMs > pauseMs)
+    if (this.#last === 'closed' && this.isInPool && this.#unanswered * probeIntervalMs > pauseMs) {
+      this.outages.onReopened();
       this.#note('nothing');
+    }
   }
 
   /** The last question could not be sent, for a reason that is not the server's. */
   onNotAsked(): void {
+    this.outages.onNotAsked();
     this.#unanswered = Math.max(0, this.#unanswered - 1);
   }
 
   onAnswer(isRefusal: boolean): void {
+    this.outages.onAnswer();
     this.#note(isRefusal ? 'refusal' : 'answer');
   }
 
   /** Its machine says that nobody has the port. */
   onClosed(): void {
+    this.outages.onClosed();
     this.#note('closed');
   }
 

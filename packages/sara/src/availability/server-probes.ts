@@ -10,6 +10,10 @@ import type { Health, HealthOptions } from './server-health.ts';
 /** Every so many times, a server is also asked from the dispatcher's address. */
 const returnPathEvery = 5;
 const returnPathTries = 3;
+/** A further probe leaves after the request that it follows, and serves all requests of this time. */
+const furtherProbeDelayMs = 25;
+/** A server has until the third probe from now to show that it is alive. */
+const signOfLifeProbes = 3;
 
 export interface ServerProbeOptions extends HealthOptions {
   /** Undefined for a protocol in which we cannot ask: then a connection that opens is an answer. */
@@ -36,6 +40,9 @@ export class ServerProbe {
   #unreturned = 0;
   #asked = 0;
   #logged: Health = 'up';
+  #furtherProbe: NodeJS.Timeout | undefined;
+  /** Those who wait for the next answer, each with the probes that it still waits for. */
+  readonly #waiting = new Map<(isAlive: boolean) => void, number>();
 
   constructor(server: SipServer, options: ServerProbeOptions) {
     this.server = server;
@@ -50,10 +57,12 @@ export class ServerProbe {
       onAnswer: (data) => {
         problems.onSuccess();
         this.state.onAnswer(/^\S+ 503/.test(data?.toString('latin1', 0, 16) ?? ''));
+        this.#tellWaiting(true);
         options.onAnswer(this.#returnLine && this.#unreturned <= 1); // one answer may be under way
       },
       onClosed: () => {
         this.state.onClosed();
+        this.#tellWaiting(false);
         options.onAnswer();
       },
     });
@@ -69,6 +78,10 @@ export class ServerProbe {
     const { question, log } = this.#options;
     this.state.onAsked();
     this.#line.ask();
+    for (const [tell, probes] of this.#waiting) {
+      if (probes > 1) this.#waiting.set(tell, probes - 1);
+      else if (this.#waiting.delete(tell)) tell(false);
+    }
     if (serviceHost === undefined || !this.state.isReached) this.#closeReturnLine();
     else if (this.#asked++ % returnPathEvery === 0) {
       const onAnswer = (): void => void (this.#unreturned = 0);
@@ -91,9 +104,32 @@ export class ServerProbe {
     this.#logged = health;
   }
 
+  /** Asks once more, between the regular probes. Those alone measure how long the server has been silent. */
+  askSoon(): void {
+    if (this.server.transport !== undefined) return; // a crash breaks the request's own connection
+    this.#furtherProbe ??= setTimeout(() => {
+      this.#furtherProbe = undefined;
+      this.state.outages.onAsked();
+      this.#line.ask();
+    }, furtherProbeDelayMs);
+  }
+
+  /** Whether the server answers from now on. One that has never answered gets the benefit of the doubt. */
+  async showsLife(): Promise<boolean> {
+    if (!this.state.isReached) return this.health === 'up';
+    return new Promise((resolve) => this.#waiting.set(resolve, signOfLifeProbes));
+  }
+
   close(): void {
+    clearTimeout(this.#furtherProbe);
+    this.#tellWaiting(false);
     this.#line.close();
     this.#closeReturnLine();
+  }
+
+  #tellWaiting(isAlive: boolean): void {
+    for (const tell of this.#waiting.keys()) tell(isAlive);
+    this.#waiting.clear();
   }
 
   #closeReturnLine(): void {

@@ -34,6 +34,23 @@ export class Servers {
     return this.#probes.get(elementId)?.health ?? 'up';
   }
 
+  probeOf(elementId: number): ServerProbe | undefined {
+    return this.#probes.get(elementId);
+  }
+
+  /**
+   * The servers for a request that has lost one: those that have answered a probe since. Otherwise a server that has died together with
+   * the first would be a second loss.
+   */
+  async afterLoss(): Promise<readonly SipServer[]> {
+    const servers = await this.forCall();
+    const signs = await Promise.all(
+      servers.map(async ({ elementId }) => this.probeOf(elementId)?.showsLife()),
+    );
+    const alive = servers.filter((_, index) => signs[index] === true);
+    return alive.length > 0 ? alive : this.forCall();
+  }
+
   /** The servers for a new call, the best first. If none is up, one that is silent for a moment is better than none. */
   async forCall(): Promise<readonly SipServer[]> {
     const servers = await this.pool.select();

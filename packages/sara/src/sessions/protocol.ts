@@ -3,6 +3,7 @@ import { AdmissionControl } from '../admission/admission-control.ts';
 import type { AdmissionOptions } from '../admission/admission-control.ts';
 import { Refusals } from '../admission/refusals.ts';
 import { SourceLimit } from '../admission/source-limit.ts';
+import type { OutageCount } from '../availability/outages.ts';
 import type { Affinity } from '../selection/affinity.ts';
 import type { Address, SipAddress } from './address.ts';
 import { callKey, isLiveCall } from './call.ts';
@@ -80,11 +81,17 @@ export interface DispatcherHost extends Host {
   isConnected(peer: SipAddress): boolean;
   /** Opens four adjacent UDP ports, and returns the first; undefined if none are free. */
   takePorts(): number | undefined;
-  /** The servers that may get a new call, in the order in which the pool's policy selects them. */
-  findServers(onFound: (servers: readonly SipServer[]) => void): void;
+  /**
+   * The servers that may get a new call, in the order in which the pool's policy selects them.
+   * @param isAfterLoss the request has lost a server, so the others have to show first that they are alive
+   */
+  findServers(onFound: (servers: readonly SipServer[]) => void, isAfterLoss?: boolean): void;
   /** The servers of the pool, and those that have left it and still have sessions. */
   knownServers(): readonly SipServer[];
   isDead(elementId: number): boolean;
+  outagesOf(elementId: number): OutageCount;
+  /** Probes a server once more, just after what has been sent to it. */
+  probeSoon(elementId: number): void;
   /** Asks DNS where a URI with a name leads. */
   lookUp(uri: SipUri, onFound: (address: SipAddress | undefined) => void): void;
 }

@@ -116,6 +116,7 @@ function joinRtsp(client: Socket, dispatcher: RtspDispatcher, localAddress: stri
         input.resume();
         // Servers send their streams to the machine that has connected.
         const socket = connect({ host, port, localAddress, noDelay: true });
+        socket.on('connect', () => session.onServerConnected());
         socket.on('data', (data) => session.onServerData(data));
         socket.on('drain', () => input.resume());
         socket.on('error', () => undefined); // 'close' follows

@@ -1,3 +1,4 @@
+import { ServerLosses } from '@rserpool/pool-engine/internal';
 import type { RefusalReason } from '../../admission/admission-control.ts';
 import { addressText, isSameAddress } from '../address.ts';
 import type { Address } from '../address.ts';
@@ -60,6 +61,10 @@ export class RtspSession {
   #first: TextMessage | undefined;
   /** Servers that have died before they said anything. */
   readonly #deadServers = new Set<number>();
+  /** Those of them that had got the first request. A new first request starts a new count. */
+  #losses = new ServerLosses();
+  /** Whether the connection to the present server has opened. Until then, that server has got nothing. */
+  #isConnected = false;
   /** Its server has state for it, so it cannot move to another one. */
   #isBound = false;
   /** The ANNOUNCE that waits for its answer. */
@@ -104,6 +109,10 @@ export class RtspSession {
     this.#readClient();
   }
 
+  onServerConnected(): void {
+    this.#isConnected = true;
+  }
+
   onServerData(data: Uint8Array): void {
     this.#fromServer.push(data);
     for (let part = this.#next(this.#fromServer); part !== undefined; part = this.#next(this.#fromServer))
@@ -119,7 +128,9 @@ export class RtspSession {
       return;
     }
     this.#deadServers.add(server.elementId);
-    this.#findServer(this.#first);
+    if (this.#isConnected) this.#losses.onLoss(addressText(server));
+    if (this.#losses.isSuspect) this.#giveUp(this.#first);
+    else this.#findServer(this.#first);
   }
 
   /** Both connections close. */
@@ -205,9 +216,10 @@ export class RtspSession {
   /** @param request the first one that the server gets */
   #findServer(request: TextMessage): void {
     const { host, calls, admission } = this.#protocol;
+    if (request !== this.#first) this.#losses = new ServerLosses();
     this.#first = request;
     this.#leaveCall();
-    host.findServers((servers) => {
+    const choose = (servers: readonly SipServer[]): void => {
       if (this.#isOver) return;
       const alive = servers.filter(({ elementId }) => !this.#deadServers.has(elementId));
       const publisher = this.#publisherOf(request);
@@ -216,7 +228,8 @@ export class RtspSession {
       );
       if (typeof server === 'string') this.#refuse(request, server);
       else this.#begin(request, server);
-    });
+    };
+    host.findServers(choose, this.#losses.recent > 0);
   }
 
   #begin(request: TextMessage, server: SipServer): void {
@@ -243,6 +256,7 @@ export class RtspSession {
     this.#fromServer = new MessageReader();
     const shared = this.#users.add(call, this);
     this.#streams = new RtspStreams(calls, this.#key, options, () => host.takePorts(), shared);
+    this.#isConnected = false;
     this.#connections.connect(call.server);
     this.#toServer(request, this.#streams);
   }
@@ -292,6 +306,15 @@ export class RtspSession {
     const { calls } = this.#protocol;
     const call = calls.get(this.#key);
     if (call !== undefined) calls.put({ ...call, ...change });
+  }
+
+  /** The dispatcher cannot pause a request, so it stops at the second loss. Requests that wait behind this one end with the connection. */
+  #giveUp(request: TextMessage): void {
+    const [method = ''] = request.start.split(' ', 1);
+    const path = pathOf(request).replace(/;.*/, '');
+    this.#protocol.refusals.giveUp(method, { path }, this.#client, this.#losses.servers);
+    this.#connections.toClient(refusalOf(request, '500 Internal Server Error'));
+    this.end('server-lost');
   }
 
   /** At the wrong server, the request would act on another viewer's session. */

@@ -1,13 +1,14 @@
 import type { Timer } from '@rserpool/pool-engine';
 import { callKey } from '../call.ts';
-import type { Call } from '../call.ts';
-import type { Protocol } from '../protocol.ts';
+import type { Call, SipServer } from '../call.ts';
+import { Deliveries } from './deliveries.ts';
 import { dialogsOf } from './dialog.ts';
 import { chooseServer, namedCall } from './server-choice.ts';
 import type { SipMessage } from './sip-message.ts';
+import type { SipProtocol } from './sip-protocol.ts';
 
-/** Servers that one request may go to. If all say 503 because their trunk is down, more would only add load. */
-const maxAttempts = 4;
+/** Servers that may refuse or ignore one request. If all say 503 because their trunk is down, more would only add load. */
+const maxServers = 4;
 
 interface Attempt {
   readonly request: SipMessage;
@@ -19,20 +20,28 @@ interface Attempt {
  * The standby needs no copy: a client repeats its request until it hears something.
  */
 export class Attempts {
-  readonly #protocol: Protocol;
+  /** Counts the servers that each request has lost. */
+  readonly deliveries: Deliveries;
+  readonly #protocol: SipProtocol;
   readonly #forward: (call: Call, request: SipMessage) => void;
   readonly #attempts = new Map<string, Attempt>();
 
-  constructor(protocol: Protocol, forward: (call: Call, request: SipMessage) => void) {
+  constructor(protocol: SipProtocol, forward: (call: Call, request: SipMessage) => void) {
     this.#protocol = protocol;
     this.#forward = forward;
+    this.deliveries = new Deliveries(protocol, (call, request, onStuck) => {
+      const attempt = this.#attempts.get(callKey(call));
+      if (attempt?.timer === undefined || attempt.request.method !== request.method) return false;
+      this.retry(call, (isSettled) => isSettled || onStuck());
+      return true;
+    });
   }
 
   /** The request has gone to the server of its call, maybe not for the first time. */
   watch(call: Call, request: SipMessage): void {
     const { host, options, calls } = this.#protocol;
     const key = callKey(call);
-    const isLast = (call.tried?.length ?? 0) + 1 >= maxAttempts || namedCall(calls, request) !== undefined;
+    const isLast = (call.tried?.length ?? 0) + 1 >= maxServers || namedCall(calls, request) !== undefined;
     if (isLast || this.#attempts.has(key) || !isUnanswered(calls.get(key))) return;
     // Nothing could take back a MESSAGE that a slow server delivers after all.
     const mayRepeat = request.method === 'INVITE' || request.method === 'REGISTER';
@@ -57,10 +66,11 @@ export class Attempts {
   clear(): void {
     for (const { timer } of this.#attempts.values()) timer?.cancel();
     this.#attempts.clear();
+    this.deliveries.clear();
   }
 
-  /** @param onDone learns whether another server has the request now */
-  retry(failed: Call, onDone: (hasMoved: boolean) => void): void {
+  /** @param onDone learns whether the request is settled: another server has it now, or it has given up and its client knows */
+  retry(failed: Call, onDone: (isSettled: boolean) => void): void {
     const { host, calls } = this.#protocol;
     const key = callKey(failed);
     const attempt = this.#attempts.get(key);
@@ -68,7 +78,12 @@ export class Attempts {
       onDone(false);
       return;
     }
-    host.findServers((servers) => {
+    if (host.isActive() && this.deliveries.givesUp(failed, attempt.request)) {
+      this.end(failed);
+      onDone(true);
+      return;
+    }
+    const moveTo = (servers: readonly SipServer[]): void => {
       const call = calls.get(key);
       if (!host.isActive() || call?.server.elementId !== failed.server.elementId) return;
       const tried = [...(call.tried ?? []), call.server];
@@ -80,7 +95,8 @@ export class Attempts {
         this.#forward({ ...call, server, tried, streams }, attempt.request);
       }
       onDone(typeof server === 'object');
-    });
+    };
+    host.findServers(moveTo, this.deliveries.find(failed, attempt.request)?.losses() !== undefined);
   }
 }
 

@@ -2,6 +2,7 @@ import type { Address } from '../address.ts';
 import { callKey, callerOf, isLiveCall, otherSide } from '../call.ts';
 import type { Call, Side, SipServer } from '../call.ts';
 import { sdpOf } from './call-media.ts';
+import { Deliveries } from './deliveries.ts';
 import { callerTag, dialogFor, firstNegotiation, mediaDialog } from './dialog.ts';
 import { legOfTransaction, newLeg } from './legs.ts';
 import { isOwnCseq, ownTag } from './own-messages.ts';
@@ -14,6 +15,13 @@ import { withSource } from './via.ts';
  * address too and answer directly. What servers send is reported by `sara node`, and tells where their media is.
  */
 export class DirectDispatcher extends SipProtocol {
+  readonly #deliveries = new Deliveries(this);
+
+  override onActive(): void {
+    super.onActive();
+    this.#deliveries.clear();
+  }
+
   /** A client has sent a datagram. @param deliver gets its server, once the standby and the data plane have been told */
   onSip(data: Uint8Array, source: Address, deliver: (server: SipServer) => void): void {
     const received = this.read(data, source);
@@ -22,6 +30,7 @@ export class DirectDispatcher extends SipProtocol {
     const message = isRequest ? { ...received, headers: withSource(received.headers, source) } : received;
     const sender = { from: source, server: undefined, mayBeServer: false };
     const pass = (call: Call): void => {
+      if (isRequest && !this.#deliveries.admits(call, message)) return;
       this.#note(call, message, 'client');
       deliver(call.server);
     };
@@ -42,8 +51,10 @@ export class DirectDispatcher extends SipProtocol {
     if (message === undefined) return;
     const { status, toTag, method, callId } = message;
     const call = this.#find(message, 'server', client);
-    if (call?.server.host === server.host) this.#note(call, message, 'server');
-    else if (status === undefined && toTag === '' && method !== 'ACK' && method !== 'CANCEL') {
+    if (call?.server.host === server.host) {
+      this.#deliveries.onResponse(call, message);
+      this.#note(call, message, 'server');
+    } else if (status === undefined && toTag === '' && method !== 'ACK' && method !== 'CANCEL') {
       const ends = { caller: 'server', client, server, isFlow: true, topics: [] } as const;
       this.#note(newLeg(message, ends, this.calls.legs(callId), this.host.dateMs()), message, 'server');
     }

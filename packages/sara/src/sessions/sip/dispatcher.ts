@@ -28,6 +28,7 @@ import type { SipMessage } from './sip-message.ts';
 import { SipProtocol } from './sip-protocol.ts';
 import { senderAddress, withSourceHeader } from './sources.ts';
 import { bindingResponse } from './stun.ts';
+import type { Failure } from './transactions.ts';
 import { attemptIn, branchOf, sentBy, topVia, viaAddress, withSource, withTopVia } from './via.ts';
 
 /**
@@ -118,8 +119,8 @@ export class Dispatcher extends SipProtocol {
   }
 
   protected override endOrphan(call: Call): void {
-    this.#attempts.retry(call, (hasMoved) => {
-      if (hasMoved) return;
+    this.#attempts.retry(call, (isSettled) => {
+      if (isSettled) return;
       this.#attempts.end(call);
       super.endOrphan(this.calls.get(callKey(call)) ?? call);
     });
@@ -321,6 +322,9 @@ export class Dispatcher extends SipProtocol {
       this.sipSender.answer(request, '488 WebRTC Needs Media Bypass', asker);
       return;
     }
+    const { deliveries } = this.#attempts;
+    const isForServer = side === 'server' && to.host === call.server.host;
+    if (isForServer && !deliveries.admits(call, request)) return;
     const body = this.pass(call, request, asker, side);
     if (body === undefined) {
       this.refuse(request, asker, 'no-port');
@@ -343,9 +347,10 @@ export class Dispatcher extends SipProtocol {
     const onCallerLost = (): void => this.#failures.onCallerLost(call);
     transactions.accept(request, isCall ? onCallerLost : undefined);
     if (isCall && from?.connection !== undefined && !this.host.isConnected(from)) onCallerLost();
-    transactions.request(message, wayTo(to, request.uri), side, (failure) =>
-      this.#failures.onRequestFailed(call, { ...request, ...message }, side, failure),
-    );
+    const onFailure = (failure: Failure): void =>
+      this.#failures.onRequestFailed(call, { ...request, ...message }, side, failure);
+    const mayRepeat = isForServer ? deliveries.repetitionsOf(call, request) : undefined;
+    transactions.request(message, wayTo(to, request.uri), side, onFailure, mayRepeat);
   }
 
   #onResponse(response: SipMessage, from: SipAddress, at: Side | undefined): void {
@@ -372,6 +377,8 @@ export class Dispatcher extends SipProtocol {
     }
     this.sipSender.transactions.onResponse(response);
     const isFirst = isOfFirstRequest(call, response, otherSide(side));
+    if (side === 'server' && response.status === 503)
+      this.#attempts.deliveries.find(call, response)?.onRefused(former ?? call.server);
     const isOnce = from.transport !== undefined;
     const dismiss = (): void => {
       // A phone that was given up for its lost connection responds over a new one.
@@ -381,8 +388,8 @@ export class Dispatcher extends SipProtocol {
     };
     if (former !== undefined || (isFirst && call.state === 'refused' && isGivenUp(call))) dismiss();
     else if (isFirst && response.status === 503)
-      this.#attempts.retry(call, (hasMoved) => {
-        if (hasMoved) dismiss();
+      this.#attempts.retry(call, (isSettled) => {
+        if (isSettled) dismiss();
         else this.#respond(this.calls.get(key) ?? call, response, side, isOnce);
       });
     else
@@ -426,6 +433,7 @@ export class Dispatcher extends SipProtocol {
     }
     if (isFirst && response.status === 100) this.#attempts.onTrying(call);
     else if (isFirst) this.#attempts.end(call);
+    if (asker === 'client') this.#attempts.deliveries.onResponse(call, response);
     const { status = 0 } = response;
     const settles = isFirst && isLiveCall(call) && status >= 200;
     const awaitsAck = settles && status >= 300 && isOnce && to.transport === undefined;

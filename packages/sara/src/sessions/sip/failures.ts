@@ -42,6 +42,10 @@ export class Failures {
     // The sender's own timer F has fired, too (RFC 4320 section 4.2).
     if (call === undefined || (failure === 'timeout' && method !== 'INVITE')) return;
     if (call.tried?.length !== sent.tried?.length) return; // another server has it by now
+    const delivery = side === 'server' ? this.#attempts.deliveries.find(call, request) : undefined;
+    if (delivery?.state === 'gave-up') return;
+    if (failure === 'broken') delivery?.onLoss(call.server);
+    else if (failure === 'unreachable') delivery?.onRefused(call.server);
     const status = statusFor(call, side, failure);
     if (failure !== 'timeout') this.#protocol.refusals.drop('no-flow', call[side], request);
     const isFirst = isOfFirstRequest(call, request, otherSide(side));
@@ -53,8 +57,8 @@ export class Failures {
     const mayRepeat = failure === 'unreachable' || method === 'INVITE' || method === 'REGISTER';
     if (!isFirst || !mayRepeat) fail(call);
     else
-      this.#attempts.retry(call, (hasMoved) => {
-        if (!hasMoved) fail(this.#now(call) ?? call);
+      this.#attempts.retry(call, (isSettled) => {
+        if (!isSettled) fail(this.#now(call) ?? call);
       });
   }
 

@@ -24,6 +24,9 @@ export const ownTag = 'sara';
 
 /** Says that the pool has no room. Only this 503 asks its receiver to stay away for a while, with all its requests. */
 export const unavailable = '503 Service Unavailable';
+/** For a request that has lost two servers. After a 503, its sender would take it to further servers (RFC 3263 section 4.3). */
+export const gaveUpStatus = 500;
+export const gaveUp = `${gaveUpStatus} Servers Lost During Request`;
 const reasonPhrases: Readonly<Record<number, string>> = {
   408: 'Request Timeout',
   430: 'Flow Failed',
@@ -34,8 +37,9 @@ const reasonPhrases: Readonly<Record<number, string>> = {
 };
 
 /** Code and phrase of a call's final response, of which only the code is kept. */
-export function statusLine({ status = 500, endReason }: Pick<Call, 'status' | 'endReason'>): string {
-  if (endReason === 'server-lost') return unavailable;
+export function statusLine(call: Pick<Call, 'status' | 'endReason'>): string {
+  if (call.endReason === 'server-lost') return call.status === gaveUpStatus ? gaveUp : unavailable;
+  const { status = 500 } = call;
   return `${status} ${reasonPhrases[status] ?? (status < 300 ? 'OK' : 'Refused')}`;
 }
 

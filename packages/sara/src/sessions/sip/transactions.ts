@@ -43,6 +43,8 @@ interface Transaction {
   readonly packet?: Packet | undefined;
   /** It sends its packet again after T1, and doubles that wait up to this one (timers A, E and G). */
   readonly longestWaitMs?: number;
+  /** Asked before each of those repetitions. */
+  readonly mayRepeat?: (() => boolean) | undefined;
   /** Identity of the connection on which its response has to travel. */
   readonly connection?: string | undefined;
   readonly onFailure?: ((failure: Failure) => void) | undefined;
@@ -168,13 +170,19 @@ export class Transactions {
   }
 
   /** Begins a client transaction. @param onFailure may be called at once */
-  request(request: TextMessage, to: SipAddress, side: Side, onFailure?: (failure: Failure) => void): void {
+  request(
+    request: TextMessage,
+    to: SipAddress,
+    side: Side,
+    onFailure?: (failure: Failure) => void,
+    mayRepeat?: () => boolean,
+  ): void {
     const data = writeMessage(request);
     const trying = { role: 'client', state: 'trying', lastsMs: timeoutMs, onFailure } as const;
     if (to.transport === undefined) {
       const packet = { data, to, side };
       const longestWaitMs = methodOf(request) === 'INVITE' ? Infinity : t2Ms;
-      this.#enter(keyOf('client', request), { ...trying, packet, longestWaitMs });
+      this.#enter(keyOf('client', request), { ...trying, packet, longestWaitMs, mayRepeat });
       this.#send(packet);
     } else {
       const flow = this.#onFlow(request, to, side, trying);
@@ -265,7 +273,7 @@ export class Transactions {
   #repeat(entry: Entry, packet: Packet, waitMs: number, longestWaitMs: number): void {
     entry.repetition = this.#host.setTimer(waitMs, () => {
       this.#repeat(entry, packet, Math.min(2 * waitMs, longestWaitMs), longestWaitMs);
-      this.#send(packet);
+      if (entry.transaction.mayRepeat?.() !== false) this.#send(packet);
     });
   }
 
