@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { FairSlots } from '../src/engine/fair-slots.ts';
 import type { Claim } from '../src/engine/fair-slots.ts';
 import { JobQueue } from '../src/engine/job-queue.ts';
+import type { Machines } from '../src/engine/job-queue.ts';
 import { MachineHealth } from '../src/engine/machine-health.ts';
 
 describe('runs share the slots of an element', () => {
@@ -57,10 +58,20 @@ describe('runs share the slots of an element', () => {
 
 describe('broken machines', () => {
   const job = { seq: 1, values: [], names: [], command: '', inputs: [], returns: [] };
+  const among = (ids: () => number[]): Machines => ({
+    usable: ids,
+    working: ids,
+    nowMs: () => 0,
+    random: () => 0,
+  });
 
   test('a job runs again elsewhere, and at the same machine only if there is no other', () => {
     let machines = [1, 2];
-    const queue = new JobQueue([job], { retries: 3 }, () => machines);
+    const queue = new JobQueue(
+      [job],
+      { retries: 3 },
+      among(() => machines),
+    );
     queue.ended(queue.next(1) ?? job, 'failed', { machine: 1, isSuspect: false });
     expect([queue.hasJobFor(1), queue.next(1), queue.hasJobFor(2)]).toEqual([false, undefined, true]);
     machines = [1];
@@ -68,7 +79,11 @@ describe('broken machines', () => {
   });
 
   test('a missing program costs no attempt until every machine has missed it', () => {
-    const queue = new JobQueue([job], { retries: 1 }, () => [1, 2]);
+    const queue = new JobQueue(
+      [job],
+      { retries: 1 },
+      among(() => [1, 2]),
+    );
     const verdicts = [1, 2].map((machine) =>
       queue.ended(queue.next(machine) ?? job, 'failed', { machine, isSuspect: true }),
     );
@@ -77,10 +92,10 @@ describe('broken machines', () => {
 
   test('a job for which no machine stays long enough is given up', () => {
     const queue = new JobQueue([job], { retries: 1 });
-    const verdicts = [1, 2, 3, 4, 5].map((machine) =>
+    const verdicts = Array.from({ length: 25 }, (_, machine) =>
       queue.ended(queue.next() ?? job, 'returned', { machine, isSuspect: false, wasCutShort: true }),
     );
-    expect(verdicts.indexOf('given-up')).toBe(4);
+    expect(verdicts.indexOf('given-up')).toBe(24);
   });
 
   test('a machine that fails where another succeeds rests, longer each time, but not when it is the last', () => {

@@ -61,9 +61,9 @@ const command = defineCommand({
     'that no machine takes the jobs or no first login succeeds.',
     '',
     'With --json, the event started names job, host and command. The events repeated and done add the',
-    'outcome (succeeded, failed, exceeded-time, exceeded-memory, lost, returned) and whose fault it was',
-    '(program, machine, nobody). done also has exitCode, signal, startedAtMs, runtimeMs, stdout and',
-    'stderr. summary counts the jobs: total, succeeded, failed, repeated.',
+    'outcome (succeeded, failed, exceeded-time, exceeded-memory, lost, gave-up, returned) and whose fault',
+    'it was (program, machine, nobody). done also has exitCode, signal, startedAtMs, runtimeMs, stdout',
+    'and stderr. summary counts the jobs: total, succeeded, failed, repeated.',
   ],
   async run({ output, log, interruption }, values, words) {
     checkOptions(values, words);

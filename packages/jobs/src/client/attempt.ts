@@ -1,3 +1,4 @@
+import { defaultMaxDeliveryAttempts } from '@rserpool/pool-engine/internal';
 import type { JobEnd, JobRequest } from '../conversation.ts';
 import type { Outcome } from '../engine/job-queue.ts';
 import type { JobOutput } from './job-output.ts';
@@ -19,7 +20,7 @@ export interface Attempt {
   readonly receivedBytes: number;
   /** The element does not run the jobs of this user. */
   readonly refusal?: string;
-  /** The element has said that its machine has failed. */
+  /** The job is lost although its machine lives: the element has said that it cannot run it, or has broken the protocol. */
   readonly isBroken?: boolean;
   /** The disk of the machine is too small for more jobs of this run at once. */
   readonly jobsThatFit?: number;
@@ -36,6 +37,18 @@ export interface TakenAttempt extends Pick<Attempt, 'host' | 'stdout' | 'stderr'
   readonly files: JobRequest['files'];
   /** Of the machine, as in the message `taken`. Only the first job of a session has them. */
   readonly settings?: Readonly<Record<string, string>> | undefined;
+}
+
+/** Whether the machine has died, gone silent or lost its connection while it had the job. */
+export function isLoss({ outcome, isBroken = false }: Attempt): boolean {
+  return outcome === 'lost' && !isBroken;
+}
+
+/** The last attempt of a job that will not run again, as it is reported. */
+export function asLastAttempt(attempt: Attempt): Attempt {
+  if (!isLoss(attempt)) return attempt;
+  const text = `${attempt.text}, and is not tried again, since it has lost ${defaultMaxDeliveryAttempts} machines (gave-up)`;
+  return { ...attempt, outcome: 'gave-up', text };
 }
 
 /** What helps if the shell has found no program. */

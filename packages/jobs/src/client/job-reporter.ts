@@ -48,6 +48,7 @@ const faults: Readonly<Record<Outcome, 'program' | 'machine' | 'nobody' | undefi
   'exceeded-time': 'program',
   'exceeded-memory': 'program',
   lost: 'machine',
+  'gave-up': 'machine',
   returned: 'nobody',
 };
 

@@ -253,7 +253,7 @@ function endingBy(
   if (!(thrown instanceof ConversationEnd))
     return { outcome: 'failed', text: `failed (${messageOf(thrown)})` };
   if (hasLeftInOrder) return { outcome: 'returned', text: `did not end before ${host} left the pool` };
-  return lost(host, reason ?? 'misbehaved', workdir);
+  return { ...lost(host, reason ?? 'misbehaved', workdir), isBroken: reason === undefined };
 }
 
 /** A machine that is only cut off goes on with its job. */

@@ -4,6 +4,7 @@ import { relative, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ErrorCode, RSerPoolError } from '@rserpool/pool';
 import type { PoolUser } from '@rserpool/pool';
+import { firstSuspectLoss, otherServerTimeoutMs } from '@rserpool/pool-engine/internal';
 import { messageOf } from '@rserpool/runtime';
 import { JobQueue } from '../engine/job-queue.ts';
 import type { Job, QueueOptions, Scene } from '../engine/job-queue.ts';
@@ -11,6 +12,7 @@ import { pipeBlocks } from '../engine/line-blocks.ts';
 import type { BlockOptions } from '../engine/line-blocks.ts';
 import { MachineHealth } from '../engine/machine-health.ts';
 import type { Machine } from '../engine/machine-health.ts';
+import { asLastAttempt, isLoss } from './attempt.ts';
 import type { Attempt } from './attempt.ts';
 import { defaultKeepMs } from './element-session.ts';
 import type { ElementSession, SessionOptions, Turn } from './element-session.ts';
@@ -56,6 +58,8 @@ export interface RunOptions extends AttemptOptions, QueueOptions, SessionOptions
 
 /** A job that is returned sooner has only met an element that was leaving. */
 const cutShortAfterMs = 1_000;
+/** Time between two looks for jobs that have only their spared machine left. */
+const strandedIntervalMs = 250;
 
 /** Runs jobs in a pool. */
 export class PoolRun {
@@ -71,6 +75,8 @@ export class PoolRun {
   readonly #stop = new AbortController();
   /** The sessions that run jobs, by the number for `{%}`. One that is lost leaves its number to the next. */
   readonly #slots = new Map<number, ElementSession>();
+  /** Of each job that has lost a machine, for its report if it finds no other. */
+  readonly #lastLosses = new WeakMap<Job, EndedAssignment>();
   /** A job has begun, so that there is room for another one in the queue. */
   readonly #room = new Wakeup();
   /** Calls of `onEnd` that have not resolved. */
@@ -85,9 +91,12 @@ export class PoolRun {
     const { signal } = this.#stop;
     setMaxListeners(0, signal); // each session has some
     this.#options = options;
-    this.#queue = new JobQueue(jobs, options, () =>
-      this.#health.usable(performance.now()).map(({ id }) => id),
-    );
+    this.#queue = new JobQueue(jobs, options, {
+      usable: () => this.#health.usable(performance.now()).map(({ id }) => id),
+      working: () => this.#health.working.map(({ id }) => id),
+      nowMs: () => performance.now(),
+      random: Math.random,
+    });
     this.#queue.isOpen = options.pipe !== undefined || options.more !== undefined;
     this.#queue.expected = options.more?.count;
     this.#names = options.names ?? new ResultNames();
@@ -95,7 +104,8 @@ export class PoolRun {
     this.#sender = new JobSender(options, this.#scratch);
     this.#search = new SlotSearch(user, { ...options, signal }, this.#health, {
       wants: (machine) => this.#wants(machine),
-      isProbing: () => this.#watch.isProbing,
+      holdsBack: () => this.#queue.suspects > 0 && this.#queue.suspects === this.#queue.waiting,
+      isProbing: () => this.#watch.isProbing || this.#queue.suspects > 0,
       use: (session, machine, onTaken) => this.#use(session, machine, onTaken),
       tell: options.tell,
       fail: (thrown) => this.#finish(thrown),
@@ -150,6 +160,7 @@ export class PoolRun {
     const abort = (): void =>
       this.#finish(new RSerPoolError(ErrorCode.aborted, 'the run was aborted', { cause: signal.reason }));
     signal.addEventListener('abort', abort);
+    const strandedTimer = setInterval(() => this.#endStranded(), strandedIntervalMs).unref();
     try {
       await new Promise<void>((resolve, reject) => {
         this.#finish = (error) =>
@@ -167,6 +178,7 @@ export class PoolRun {
       if (this.#queue.isHalted) await onHalt?.();
     } finally {
       signal.removeEventListener('abort', abort);
+      clearInterval(strandedTimer);
       this.#stop.abort();
       this.#watch.stop();
       this.#room.wake();
@@ -286,8 +298,26 @@ export class PoolRun {
     this.#nextStartAtMs = performance.now() + (this.#options.delayMs ?? 0);
   }
 
-  async #ended({ job, attempt: received, machine }: EndedAssignment): Promise<void> {
+  #endStranded(): void {
+    for (const job of this.#queue.takeStranded()) {
+      const last = this.#lastLosses.get(job);
+      if (last === undefined) continue; // only a job with losses spares a machine
+      const text = `has lost ${this.#queue.lossesOf(job)} machines, and is not tried on the last one, since no other has appeared within ${otherServerTimeoutMs / 1_000} s (gave-up)`;
+      const empty = this.#sender.silentAttempt(last.session, last.attempt.startedAtMs);
+      const ended = this.#attempts.takeEarlier(job) ?? {
+        ...last,
+        attempt: { ...empty, outcome: 'gave-up', text },
+      };
+      this.#ended(ended).catch((thrown: unknown) => this.#finish(thrown));
+    }
+  }
+
+  async #ended(ended: EndedAssignment): Promise<void> {
     if (this.#stop.signal.aborted) return;
+    const { job, attempt: received, machine } = ended;
+    // It no longer counts as working, until it takes a job again.
+    if (isLoss(received))
+      machine.obstacle ??= { text: `${received.host} cannot be reached`, isRefusal: false };
     const scene = this.#sceneOf(received, machine);
     const problem =
       received.outcome === 'succeeded'
@@ -301,18 +331,30 @@ export class PoolRun {
       this.#discard(attempt);
       const keepsLimits = attempt.outcome === 'exceeded-time' && this.#queue.limitsOf(job).timeMs === timeMs;
       this.#options.onRepeat(job, { ...attempt, keepsLimits });
+      if (isLoss(attempt)) this.#noteLoss(ended);
       this.#search.resume();
-    } else {
-      if (this.#queue.isHalted) this.#haltedBy ??= attempt;
-      this.#reporting++;
-      this.#attempts.forget(job);
-      if (verdict === 'given-up') await this.#keepFailed(job, attempt);
-      this.#scratch.discard(attempt.files);
-      if (job.stdin !== undefined) await rm(resolve(this.#options.directory, job.stdin));
-      await this.#options.onEnd(job, attempt);
-      this.#reporting--;
-    }
+    } else await this.#report(job, asLastAttempt(attempt));
     this.#finishIfDone();
+  }
+
+  #noteLoss(ended: EndedAssignment): void {
+    const { job } = ended;
+    this.#lastLosses.set(job, ended);
+    if (this.#queue.lossesOf(job) === firstSuspectLoss)
+      this.#options.tell(
+        `job ${job.seq} has lost two machines, and may be what kills them. It pauses, and stays off one machine that has outlived them`,
+      );
+  }
+
+  async #report(job: Job, attempt: Attempt): Promise<void> {
+    if (this.#queue.isHalted) this.#haltedBy ??= attempt;
+    this.#reporting++;
+    this.#attempts.forget(job);
+    if (attempt.outcome !== 'succeeded') await this.#keepFailed(job, attempt);
+    this.#scratch.discard(attempt.files);
+    if (job.stdin !== undefined) await rm(resolve(this.#options.directory, job.stdin));
+    await this.#options.onEnd(job, attempt);
+    this.#reporting--;
   }
 
   #discard({ files, stdout, stderr }: Attempt): void {
@@ -347,7 +389,7 @@ export class PoolRun {
       this.#options.tell(
         `${host} rests, because ${machine.streak} jobs in a row have failed there: ${stderr.lastLine || `the last one ${text}`}`,
       );
-    return { machine: id, isSuspect };
+    return { machine: id, isSuspect, isBroken };
   }
 
   #finishIfDone(): void {

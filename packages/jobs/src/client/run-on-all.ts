@@ -5,6 +5,7 @@ import type { PoolElementParameter, PoolUser } from '@rserpool/pool';
 import { JobQueue } from '../engine/job-queue.ts';
 import type { Job } from '../engine/job-queue.ts';
 import { JobSender } from './job-sender.ts';
+import { asLastAttempt } from './attempt.ts';
 import { defaultKeepMs, ElementSession } from './element-session.ts';
 import type { RunOptions } from './pool-run.ts';
 import { ScratchFolder } from './scratch-folder.ts';
@@ -70,7 +71,7 @@ export async function runOnAll(
         const keepsLimits = attempt.outcome === 'exceeded-time' && queue.limitsOf(job).timeMs === timeMs;
         if (verdict === 'again') onRepeat(job, { ...attempt, keepsLimits });
         else {
-          await onEnd(job, attempt);
+          await onEnd(job, asLastAttempt(attempt));
           return verdict === 'accepted';
         }
       }

@@ -75,7 +75,7 @@ export class RunningAttempts {
   /** @returns what counts for the job, which may come from an earlier attempt; undefined if this one was overtaken */
   async run(assignment: Assignment, attemptAt: () => Promise<Attempt>): Promise<EndedAssignment | undefined> {
     const { job, session } = assignment;
-    const waiting = this.#takeEarlier(job);
+    const waiting = this.takeEarlier(job);
     if (waiting !== undefined) return waiting;
     const running: Running = { ...assignment, contact: 'heard', isMixed: false, startedAtMs: Date.now() };
     this.#all.add(running);
@@ -87,7 +87,7 @@ export class RunningAttempts {
       this.#offer({ ...assignment, attempt });
       return undefined;
     }
-    const earlier = this.#takeEarlier(job);
+    const earlier = this.takeEarlier(job);
     if (earlier === undefined && !running.isMixed) return { ...assignment, attempt };
     this.#run.discard(attempt);
     if (earlier !== undefined) return earlier;
@@ -98,10 +98,17 @@ export class RunningAttempts {
     };
   }
 
+  /** @returns the result of an attempt that was overtaken, and has succeeded after all */
+  takeEarlier(job: Job): EndedAssignment | undefined {
+    const earlier = this.#contested.get(job);
+    if (earlier !== undefined) this.#contested.set(job, undefined);
+    return earlier;
+  }
+
   /** A job is over, so that its other attempts are of no use. Those in a shared folder are still listened to. */
   forget(job: Job): void {
     if (!this.#contested.has(job)) return;
-    const earlier = this.#takeEarlier(job);
+    const earlier = this.takeEarlier(job);
     if (earlier !== undefined) this.#run.discard(earlier.attempt);
     this.#contested.delete(job);
     if (this.#run.workdir !== undefined) return;
@@ -135,12 +142,6 @@ export class RunningAttempts {
       this.#contested.set(job, ended);
       this.#currentOf(job)?.session.session.abort();
     } else this.#run.discard(attempt);
-  }
-
-  #takeEarlier(job: Job): EndedAssignment | undefined {
-    const earlier = this.#contested.get(job);
-    if (earlier !== undefined) this.#contested.set(job, undefined);
-    return earlier;
   }
 
   #currentOf(job: Job): Running | undefined {

@@ -17,6 +17,8 @@ const patienceMs = 5_000;
 interface Seeker {
   /** Whether one more slot would be of use: anywhere, or at this machine. */
   wants(machine?: Machine): boolean;
+  /** Whether all waiting jobs have lost two machines, and so leave free ones unused. */
+  holdsBack(): boolean;
   /** Whether it needs the members of the pool, also if it wants no slot. */
   isProbing(): boolean;
   /**
@@ -163,6 +165,7 @@ export class SlotSearch {
       this.#hadSlotAtMs = performance.now();
     if (performance.now() < this.#hadSlotAtMs + patienceMs) return;
     const isBusy = present.some(({ obstacle }) => obstacle === undefined);
+    if (isBusy && this.#seeker.holdsBack()) return; // the run has said why
     const why = isBusy
       ? 'the machines are busy with other runs'
       : (present[0]?.obstacle?.text ?? this.#whyNoMachine);

@@ -1,5 +1,8 @@
+import { defaultMaxDeliveryAttempts, ServerLosses } from '@rserpool/pool-engine/internal';
 import type { ReturnPattern } from './globs.ts';
 import type { JobValues } from './command-template.ts';
+import { LostJobs } from './lost-jobs.ts';
+import type { Surroundings } from './lost-jobs.ts';
 
 /** What a user of the pool wants done. */
 export interface Job extends JobValues {
@@ -47,6 +50,8 @@ export type Outcome =
   | 'exceeded-memory'
   /** Its machine or process died, or hung, or could not be reached any more. The job may be to blame, but seldom is. */
   | 'lost'
+  /** It has lost too many machines, or only the machine is left that it must spare. */
+  | 'gave-up'
   /** Nobody's fault: the element left the pool in order, or did not take the job. */
   | 'returned';
 
@@ -79,8 +84,8 @@ export function parseHalt(text: string): HaltRule {
   );
 }
 
-/** A job that was lost this often is no longer tried: perhaps it kills them. The same number as for calls. */
-const maxLosses = 5;
+/** Preemptions and drains are no losses, but a job that outlasts every machine must end some time. */
+const maxInterruptions = 25;
 
 export interface QueueOptions {
   /** How often a job may run whose program fails, as in GNU parallel: 1 is once. */
@@ -97,7 +102,10 @@ export interface QueueOptions {
 /** What has gone wrong with a job: failures of its program, losses of machines, and how often it exceeded its limits. */
 interface Troubles {
   failures: number;
-  losses: number;
+  readonly losses: ServerLosses;
+  /** Attempts that a living machine has spoilt, as with a missing program. They have the same limit as losses. */
+  machineFaults: number;
+  interruptions: number;
   time: number;
   memory: number;
   /** The machines that it has tried: 1 if it went wrong there, 2 if that was probably the machine's fault. */
@@ -109,14 +117,26 @@ export interface Scene {
   readonly machine: number;
   /** The machine is probably to blame, although it looks like the program's fault. */
   readonly isSuspect: boolean;
+  /** The job was lost although its machine lives, so it cannot have killed that. */
+  readonly isBroken?: boolean;
   /** A job that was returned had run for a while: perhaps no machine stays long enough. */
   readonly wasCutShort?: boolean;
 }
 
+/** The machines of a run. */
+export interface Machines extends Surroundings {
+  /** The working machines that do not rest. */
+  usable(): readonly number[];
+}
+
+/** For a job that is tied to one machine. Nothing is spared, and the clock is beyond the end of any pause. */
+const noChoice: Machines = { usable: () => [], working: () => [], nowMs: () => Infinity, random: () => 0 };
+
 /** Decides which job runs next, and what happens to it afterwards. */
 export class JobQueue {
   readonly #options: QueueOptions;
-  readonly #machines: () => readonly number[];
+  readonly #machines: Machines;
+  readonly #lost: LostJobs<Job>;
   /** The next one is taken from the end. */
   #waiting: Job[] = [];
   /** These come after them, in order. */
@@ -131,10 +151,10 @@ export class JobQueue {
   /** The number of all jobs, if that is known while further ones are added. */
   expected: number | undefined;
 
-  /** @param machines those that could take a job */
-  constructor(jobs: readonly Job[], options: QueueOptions, machines: () => readonly number[] = () => []) {
+  constructor(jobs: readonly Job[], options: QueueOptions, machines = noChoice) {
     this.#options = options;
     this.#machines = machines;
+    this.#lost = new LostJobs(machines);
     this.#added = [...jobs];
     this.#counts.total = jobs.length;
   }
@@ -167,17 +187,36 @@ export class JobQueue {
     return this.waiting === 0 && !mustWait && (!this.isOpen || this.isHalted);
   }
 
+  /** How many waiting jobs have lost two machines or more. */
+  get suspects(): number {
+    return this.isHalted ? 0 : this.#again.filter((job) => this.#lost.isSuspect(job)).length;
+  }
+
+  lossesOf(job: Job): number {
+    return this.#troubles.get(job)?.losses.recent ?? 0;
+  }
+
   hasJobFor(machine: number): boolean {
-    return this.waiting > this.#again.length || (!this.isHalted && this.#repeatFor(machine) >= 0);
+    const choice = this.#choiceFor(machine);
+    return choice === 'new' ? this.waiting > this.#again.length : choice !== 'none';
   }
 
   next(machine = 0): Job | undefined {
-    if (this.isHalted) return undefined;
+    const choice = this.#choiceFor(machine);
+    if (choice === 'none') return undefined;
     if (this.#waiting.length === 0) [this.#waiting, this.#added] = [this.#added.reverse(), []];
-    const repeat = this.#repeatFor(machine);
-    const job = repeat < 0 ? this.#waiting.pop() : this.#again.splice(repeat, 1)[0];
-    if (job !== undefined) this.#counts.running++;
+    const job = choice === 'new' ? this.#waiting.pop() : this.#takeAgain(choice);
+    if (job === undefined) return undefined;
+    this.#counts.running++;
+    this.#lost.onStart(job, machine);
     return job;
+  }
+
+  /** Gives out the jobs for which no machine but the spared one has appeared in time, so that they can end as 'gave-up'. */
+  takeStranded(): readonly Job[] {
+    const stranded = this.isHalted ? [] : this.#again.filter((job) => this.#lost.isStranded(job));
+    this.#counts.running += stranded.length;
+    return stranded.map((job) => this.#takeAgain(job));
   }
 
   limitsOf(job: Job): JobLimits {
@@ -187,9 +226,10 @@ export class JobQueue {
   /** Each job that {@link next} has given out must end here once. */
   ended(job: Job, outcome: Outcome, scene: Scene = { machine: 0, isSuspect: false }): Verdict {
     this.#counts.running--;
+    this.#lost.onEnd(job);
     if (outcome === 'succeeded') {
       this.#counts.succeeded++;
-      this.#troubles.delete(job);
+      this.#forget(job);
       return 'accepted';
     }
     if (this.#mayRunAgain(job, outcome, scene)) {
@@ -198,43 +238,78 @@ export class JobQueue {
       return 'again';
     }
     this.#counts.failed++;
-    this.#troubles.delete(job);
+    this.#forget(job);
     return 'given-up';
   }
 
-  /** A job waits for a machine that it has had less trouble with, if there is one. */
-  #repeatFor(machine: number): number {
-    const machines = this.#again.length === 0 ? [] : this.#machines();
-    return this.#again.findIndex((job) => {
-      const dislike = (id: number): number => this.#troubles.get(job)?.dislikes.get(id) ?? 0;
-      return machines.every((other) => dislike(machine) <= dislike(other));
-    });
+  #forget(job: Job): void {
+    this.#troubles.delete(job);
+    this.#lost.forget(job);
+  }
+
+  #takeAgain(job: Job): Job {
+    this.#again.splice(this.#again.indexOf(job), 1);
+    return job;
+  }
+
+  /** What a machine gets next: a job that has come back, one that has not run yet, or none. */
+  #choiceFor(machine: number): Job | 'new' | 'none' {
+    if (this.isHalted || this.#lost.isOccupied(machine)) return 'none';
+    if (this.#again.length === 0) return 'new';
+    const usable = this.#machines.usable();
+    const fitting = this.#again.filter((job) => this.#fits(job, machine, usable));
+    const harmless = fitting.find((job) => !this.#lost.has(job));
+    const lost = fitting.filter((job) => this.#lost.has(job));
+    // A lost job may take the last machine with it, so all other jobs go first there.
+    const hasOthers = harmless !== undefined || this.waiting > this.#again.length;
+    if (lost[0] === undefined || (hasOthers && this.#lost.isLastMachine(machine))) return harmless ?? 'new';
+    if (this.#lost.isIdle(machine)) return lost[0];
+    const mayUse = (job: Job, other: number): boolean =>
+      usable.includes(other) && this.#fits(job, other, usable);
+    return this.#lost.reserve(machine, lost, mayUse) ? 'none' : (harmless ?? 'new');
+  }
+
+  /** A job waits for a machine that it has had less trouble with, if there is one that it may use. */
+  #fits(job: Job, machine: number, usable: readonly number[]): boolean {
+    if (this.#lost.isPausing(job) || this.#lost.spares(job, machine)) return false;
+    const dislike = (id: number): number => this.#troubles.get(job)?.dislikes.get(id) ?? 0;
+    return usable.every((other) => dislike(machine) <= dislike(other) || this.#lost.spares(job, other));
   }
 
   #mayRunAgain(
     job: Job,
     outcome: Exclude<Outcome, 'succeeded'>,
-    { machine, isSuspect, wasCutShort = false }: Scene,
+    { machine, isSuspect, isBroken = false, wasCutShort = false }: Scene,
   ): boolean {
     const troubles: Troubles = this.#troubles.get(job) ?? {
       failures: 0,
-      losses: 0,
+      losses: new ServerLosses(),
+      machineFaults: 0,
+      interruptions: 0,
       time: 0,
       memory: 0,
       dislikes: new Map(),
     };
     this.#troubles.set(job, troubles);
-    const { dislikes } = troubles;
+    const { dislikes, losses } = troubles;
     switch (outcome) {
       case 'returned':
-        return !wasCutShort || ++troubles.losses < maxLosses;
+        return !wasCutShort || ++troubles.interruptions < maxInterruptions;
+      case 'gave-up':
+        return false;
       case 'lost':
         dislikes.set(machine, isSuspect ? 2 : 1);
-        return ++troubles.losses < maxLosses;
+        if (isBroken) return ++troubles.machineFaults < defaultMaxDeliveryAttempts;
+        losses.onLoss();
+        this.#lost.onLoss(job, machine, losses);
+        return losses.recent < defaultMaxDeliveryAttempts;
       case 'failed': {
         dislikes.set(machine, isSuspect ? 2 : 1);
-        const isFree = isSuspect && this.#machines().some((other) => dislikes.get(other) !== 2);
-        return (isFree && ++troubles.losses < maxLosses) || ++troubles.failures < this.#options.retries;
+        const isFree = isSuspect && this.#machines.usable().some((other) => dislikes.get(other) !== 2);
+        return (
+          (isFree && ++troubles.machineFaults < defaultMaxDeliveryAttempts) ||
+          ++troubles.failures < this.#options.retries
+        );
       }
       case 'exceeded-time':
         if (this.#grow(job, troubles, 'time')) return true;

@@ -82,11 +82,14 @@ export class MachineHealth {
     return [...this.#machines.values()].filter(({ id, sessions }) => sessions > 0 || this.#members.has(id));
   }
 
+  /** Those that can be reached, and accept the run's jobs. */
+  get working(): readonly Machine[] {
+    return this.present.filter(({ obstacle }) => obstacle === undefined);
+  }
+
   /** Those that could take a job, now or when they have a slot. */
   usable(nowMs: number): readonly Machine[] {
-    return this.present.filter(
-      (machine) => machine.obstacle === undefined && !this.isResting(machine, nowMs),
-    );
+    return this.working.filter((machine) => !this.isResting(machine, nowMs));
   }
 
   /** A rest ends early when no better machine is left. */

@@ -17,7 +17,8 @@ const transmitTimeoutMs = 59_500;
 const keepAliveIntervalMs = 4_000;
 
 type PackageResult =
-  { readonly end: JobEnd; readonly files: readonly ReceivedFile[] } | Pick<Attempt, 'outcome' | 'text'>;
+  | { readonly end: JobEnd; readonly files: readonly ReceivedFile[] }
+  | Pick<Attempt, 'outcome' | 'text' | 'isBroken'>;
 
 /** Runs a job at an element of RSPLIB, which gets a program that does what our elements do by themselves. */
 export class RsplibElement {
@@ -51,7 +52,7 @@ export class RsplibElement {
       const runtimeMs = performance.now() - startedAtMs;
       if (status !== 0) {
         const text = `could not run at ${this.host}, whose RSPLIB perhaps takes only packages that GnuPG has signed`;
-        return { outcome: 'lost', text };
+        return { outcome: 'lost', text, isBroken: true };
       }
       await pipeline(this.#download(), createWriteStream(archive));
       void this.#session.close(); // it runs one job in each session
