@@ -69,11 +69,11 @@ test('a server that dies together with the first one is no second loss', async (
 test('servers that are stopped after a drain are no losses', async () => {
   const held: Socket[] = [];
   const holding = await Promise.all([1, 2, 3].map(() => serving(({ socket }) => held.push(socket))));
-  const { url, pool, client } = await proxyTo(holding);
+  const { url, pool, registrar } = await proxyTo(holding);
   const response = fetch(url, { method: 'PUT' });
   for (let count = 1; count <= 2; count++) {
     await until(() => expect(held).toHaveLength(count));
-    await drainServers({ ...client, pool: 'Web', server: 1 + holding.indexOf(held.at(-1)?.localPort ?? 0) });
+    await drainServers({ registrars: [registrar.enrpAddress], pool: 'Web', server: 1 + holding.indexOf(held.at(-1)?.localPort ?? 0) });
     await until(() => expect(pool.balancer.servers).toHaveLength(3 - count));
     held.at(-1)?.destroy();
   }

@@ -9,7 +9,6 @@ import {
   WorldViolation,
 } from '@rserpool/virtual-network';
 import type { RandomStream, VirtualNode } from '@rserpool/virtual-network';
-import { noOutages, Outages } from '../src/availability/outages.ts';
 import { PartnerLink } from '../src/recovery/partner-link.ts';
 import { Partnership } from '../src/recovery/partnership.ts';
 import type { Address, SipAddress } from '../src/sessions/address.ts';
@@ -24,6 +23,7 @@ import type { ConnectionEnd } from './virtual-connection.ts';
 import { VirtualConversation } from './virtual-conversation.ts';
 import { DeskPhone } from './virtual-desk-phone.ts';
 import { OfficePhone } from './virtual-office.ts';
+import { VirtualProbes } from './virtual-probes.ts';
 import type { RoamingPhone } from './virtual-roaming-phone.ts';
 import { VirtualServer, callsPerServer, shared } from './virtual-server.ts';
 import { testHost } from './test-host.ts';
@@ -234,8 +234,7 @@ export class VirtualDispatcher implements Receiver, ConnectionEnd {
   readonly #associations: Association[] = [];
   readonly #flows = new Flows<VirtualConnection>();
   readonly #connections = new Set<VirtualConnection>();
-  /** By element identifier. */
-  readonly #outages = new Map<number, Outages>();
+  readonly #probes = new VirtualProbes();
   #silentProbes = 0;
 
   constructor(world: CallWorld, index: 0 | 1) {
@@ -254,7 +253,7 @@ export class VirtualDispatcher implements Receiver, ConnectionEnd {
       knownServers: () => world.servers.map(({ address }) => address),
       mayLackCalls: () => this.#partnership.mayLackCalls,
       isDead: (elementId) => world.allServers.get(elementId)?.seemsDead === true,
-      outagesOf: (elementId) => this.#outages.get(elementId) ?? noOutages,
+      outagesOf: (elementId) => this.#probes.outagesOf(elementId),
       takePorts: () => {
         let port = 20_000 + 4 * (world.random.nextUint32() % 5_000);
         while (this.ports.has(port)) port += 4;
@@ -301,7 +300,7 @@ export class VirtualDispatcher implements Receiver, ConnectionEnd {
     const link = new PartnerLink(host, { connect }, partner, this.#partnership);
     void port.listen(at(dispatcherHosts[index]), (association) => link.accept(this.#keep(association)));
     const probe = (): void => {
-      for (const server of world.servers) this.#probe(server);
+      this.#probes.ask(world.servers);
       if (this.#partnership.isActive())
         for (const server of world.allServers.values()) this.#lookAfter(server);
       const { node } = world.dispatchers[index === 0 ? 1 : 0];
@@ -361,13 +360,6 @@ export class VirtualDispatcher implements Receiver, ConnectionEnd {
     this.#flows.delete(connection);
     this.#connections.delete(connection);
     this.dispatcher.onConnectionEnded(connection.peer.connection, true);
-  }
-
-  #probe({ elementId, node }: VirtualServer): void {
-    const outages = this.#outages.get(elementId) ?? new Outages();
-    this.#outages.set(elementId, outages);
-    outages.onAsked();
-    if (node.alive) outages.onAnswer();
   }
 
   #lookAfter(server: VirtualServer): void {
