@@ -1,7 +1,8 @@
 import { createServer, type RequestListener } from 'node:http';
 import { createServer as createTcpServer, type Socket } from 'node:net';
 import { until } from '@rserpool/testkit/until';
-import { expect, test, vi } from 'vitest';
+import { PoolElement } from 'rserpool';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { drainServers } from '../../operations/src/servers.ts';
 import { named, proxyTo, serving } from './http-proxies.ts';
 import { closedPort, listen } from './pools.ts';
@@ -69,11 +70,21 @@ test('a server that dies together with the first one is no second loss', async (
 test('servers that are stopped after a drain are no losses', async () => {
   const held: Socket[] = [];
   const holding = await Promise.all([1, 2, 3].map(() => serving(({ socket }) => held.push(socket))));
-  const { url, pool, registrar } = await proxyTo(holding);
+  const { url, pool, registrar, client } = await proxyTo([]);
+  for (const [index, port] of holding.entries()) {
+    const options = { pool: 'Web', service: `tcp:${port}`, elementId: index + 1, allowDrain: true };
+    const element = await PoolElement.register({ ...client, ...options });
+    onTestFinished(() => element.deregister(0));
+  }
+  await until(() => expect(pool.balancer.servers).toHaveLength(3));
   const response = fetch(url, { method: 'PUT' });
   for (let count = 1; count <= 2; count++) {
     await until(() => expect(held).toHaveLength(count));
-    await drainServers({ registrars: [registrar.enrpAddress], pool: 'Web', server: 1 + holding.indexOf(held.at(-1)?.localPort ?? 0) });
+    await drainServers({
+      registrars: [registrar.enrpAddress],
+      pool: 'Web',
+      server: 1 + holding.indexOf(held.at(-1)?.localPort ?? 0),
+    });
     await until(() => expect(pool.balancer.servers).toHaveLength(3 - count));
     held.at(-1)?.destroy();
   }

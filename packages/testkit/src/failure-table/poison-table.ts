@@ -94,23 +94,22 @@ export const poisonClients = {
   'browser call with steps': { ...steps, front: 'gateway' },
   'browser call with steps and two gateways': { ...steps, front: 'two gateways' },
   'JSON call': { ...unary, front: 'gateway' },
-  'proxy GET': http('The HTTP proxy: GET, HEAD, OPTIONS, TRACE, PUT or DELETE', 3, 2),
-  'proxy PUT': http('The HTTP proxy: GET, HEAD, OPTIONS, TRACE, PUT or DELETE', 3, 1),
+  'proxy GET': http('The HTTP proxy: GET, HEAD, OPTIONS, TRACE, PUT or DELETE', 2, 2),
+  'proxy PUT': http('The HTTP proxy: GET, HEAD, OPTIONS, TRACE, PUT or DELETE', 2, 1),
   'proxy POST': http('The HTTP proxy: other methods', 1, 1),
   SARA: {
     manualRow: 'SARA',
     service: 'sip',
     front: 'dispatcher',
-    // The phone gives up before the dispatcher takes a silent server for dead.
-    costs: { ...always(exactly(4, '503')), block: exactly(4, 'timeout') },
+    costs: always(exactly(2, '500')),
   },
-  // The dispatcher misses each restart, so any of the phone's six retransmissions can kill again. The last two always find a server.
+  // A restart between two probes hides the first crash, so that a retransmission kills that server again.
   'SARA without ICMP': {
-    manualRow: 'SARA, if it does not notice that a server has restarted',
+    manualRow: 'SARA, if a server restarts between two probes',
     service: 'sip',
     front: 'dispatcher',
     dropsIcmp: true,
-    costs: { exit: { least: 4 + 2, most: 4 + 6, failure: 'timeout' } },
+    costs: { exit: { least: 2, most: 3, failure: '500' } },
   },
   run: { manualRow: '`run`', service: 'jobs', costs: always(exactly(5, 'job failed')) },
 } as const satisfies Record<string, PoisonClient>;
