@@ -36,8 +36,8 @@ export type { CommitParts, ServedCommitHandler } from './session/commits/served-
 export type { Withdraw } from './session/plain/request-queue.ts';
 export type { LossCause } from './session/plain/lost-messages.ts';
 export { ConcurrencyLimit } from './admission/concurrency-limit.ts';
-export { movingAverage } from './admission/overload-signs.ts';
-export type { HandlerSample } from './admission/overload-signs.ts';
+export { movingAverage } from './admission/recent-handlers.ts';
+export type { HandlerSample } from './admission/recent-handlers.ts';
 export { Quarantine, otherServerTimeoutMs } from './session/losses/quarantine.ts';
 export type { QuarantineOptions, QuarantineOwner } from './session/losses/quarantine.ts';
 export {

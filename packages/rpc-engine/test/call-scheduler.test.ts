@@ -1,7 +1,7 @@
 import { VirtualClock, VirtualHost } from '@rserpool/virtual-network';
 import { expect, test } from 'vitest';
 import { CallScheduler } from '../src/server/call-scheduler.ts';
-import type { Room } from '../src/server/call-scheduler.ts';
+import type { Admission } from '../src/server/admission/admission.ts';
 
 test.each([0.9, 2, 10])(
   'at %d times its capacity, a server works only on calls that it answers in time',
@@ -13,15 +13,15 @@ test.each([0.9, 2, 10])(
     const counts = { inTime: 0, late: 0, shed: 0 };
     while (clock.nowMs < forMs) {
       const deadlineMs = host.nowMs() + timeoutMs;
-      const end = (room: Room): void => {
+      const end = (admission: Admission): void => {
         counts[host.nowMs() < deadlineMs ? 'inTime' : 'late']++;
-        scheduler.finish(room, timeoutMs);
+        admission.finish();
       };
       scheduler.add({
         method: 'work',
         readyAtMs: host.nowMs(),
         deadlineMs,
-        start: (room) => host.setTimer(workMs, () => end(room)),
+        start: (admission) => host.setTimer(workMs, () => end(admission)),
         shed: () => counts.shed++,
       });
       clock.runFor(workMs / load);
@@ -38,14 +38,15 @@ test.each([
 ])('after handlers of 50 ms that ran $atOnce at once, a turn starts $starts', ({ atOnce, starts }) => {
   const clock = new VirtualClock(1);
   const scheduler = new CallScheduler(new VirtualHost(clock, 'server'));
-  const rooms: Room[] = [];
+  const started: Admission[] = [];
   const call = { method: 'work', readyAtMs: 0, deadlineMs: Infinity, shed: () => undefined };
   const add = (count: number): void => {
-    for (let left = count; left > 0; left--) scheduler.add({ ...call, start: (room) => rooms.push(room) });
+    for (let left = count; left > 0; left--)
+      scheduler.add({ ...call, start: (admission) => started.push(admission) });
   };
   add(atOnce);
   clock.runFor(50);
-  for (const room of rooms.splice(0)) scheduler.finish(room, Infinity);
+  for (const admission of started.splice(0)) admission.finish();
   add(100);
-  expect(rooms).toHaveLength(starts);
+  expect(started).toHaveLength(starts);
 });

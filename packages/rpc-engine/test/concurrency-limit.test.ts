@@ -17,7 +17,7 @@ function rejectionsMs(durationMs: (nowMs: number) => number, spread: number, lim
       method: 'work',
       readyAtMs: host.nowMs(),
       deadlineMs: host.nowMs() + timeoutMs,
-      start: (room) => host.setTimer(tookMs, () => scheduler.finish(room, timeoutMs)),
+      start: (admission) => host.setTimer(tookMs, () => admission.finish()),
       shed: () => rejected.push(clock.nowMs),
     });
     clock.runFor(-100 * Math.log(1 - random.nextBetween(0, 1)));

@@ -1,122 +1,107 @@
-import { OverloadSigns, isLate, movingAverage } from './overload-signs.ts';
-import type { HandlerSample } from './overload-signs.ts';
+import { OverloadSigns, minLimit } from './overload-signs.ts';
+import { RecentHandlers } from './recent-handlers.ts';
+import type { HandlerSample } from './recent-handlers.ts';
 
-/** So many handlers always run. */
-const minLimit = 2;
-/** The throughput is estimated from this many handlers. */
-const windowSize = 12;
-/** The target latency, as a share of the caller's timeout: at first, its floor while handlers are still late, and its floor after that. */
-const targetShare = { first: 0.85, whileLate: 0.55, last: 1 / 8 };
+/** The target latency, as a share of the callers' timeout: at first, at most while handlers are late, and its floor. */
+const targetShare = { first: 0.85, whileLate: 0.5, last: 1 / 6 };
+/** The floor is also this multiple of the no-load latency, so that the resource is never idle. */
+const floorFactor = 1.4;
 /** By how many calls a rejection shortens the allowed queue, and an admission lengthens it. */
-const queueStep = { rejection: 0.5, admission: 0.02 };
-/** A handler has queued if it took this multiple of the no-load latency. */
-const queuedFactor = 1.5;
-/** A throughput or latency has fallen if it is below this share of what it was. */
-const unchangedShare = 0.8;
-
-interface ActiveLimit {
-  /** The timeout of the callers whose handlers showed the overload. */
-  readonly allowedMs: number;
-  expiresAtMs: number;
-  /** A high estimate of the present throughput. */
-  perMs: number;
-  /** A low estimate of the best throughput since handlers were last late, with the concurrency and latency then. */
-  best: { readonly perMs: number; readonly running: number; readonly usualMs: number };
-  /** How far the target latency lies below its first value. */
-  loweredByMs: number;
-}
+const queueStep = { rejection: 0.9, admission: 0.02 };
+/** Handlers that were found to be merely slow count as queueing again at this multiple of their latency. */
+const queuedFactor = 1.25;
+/** Callers that wait this many times longer than the others are not limited. */
+const patientFactor = 8;
+/** In timeouts: how long rejections need to halve that latency, how often the floor is probed, and when an overload is over. */
+const period = { halfLife: 2, probe: 2, calm: 2 };
 
 /**
- * The adaptive concurrency limit of one method. There is none until {@link OverloadSigns} sees a queue.
+ * An adaptive concurrency limit. There is none until {@link OverloadSigns} sees a queue.
  *
- * As in Netflix's gradient limit, the limit is the concurrency times the target latency over the measured latency, which is the throughput
- * times the target (Little's law). The target starts just below the caller's timeout, so that only calls that would be late are rejected.
- * While the overload lasts, it sinks towards twice the no-load latency.
+ * The limit is the throughput times a target latency (Little's law). The target starts just below the callers' timeout, so that only calls
+ * that would be late are rejected. A long queue serves no more calls than a short one, so each rejection lowers the target, down to a floor.
  *
- * Shortening a real queue costs no throughput. If the throughput falls instead of the latency, the handlers are merely slow: their latency becomes the no-load
- * latency, and the limit ends. It also ends half a timeout after the last handler that was late or queued. Rejections do not renew it.
+ * Shortening a real queue costs no throughput. If the latency does not follow, the handlers are merely slow, and the limit is lifted until
+ * their latency grows again. Handlers that take about as long as the floor would not show that, so the target is raised from time to time.
  */
 export class ConcurrencyLimit {
-  readonly #signs = new OverloadSigns();
-  /** A ring of the throughputs that the last handlers have seen. */
-  readonly #throughputsPerMs: number[] = [];
-  #nextInRing = 0;
-  /** The moving average of the latency, and its minimum. */
-  #usualMs: number | undefined;
-  #noLoadMs = Infinity;
-  #active: ActiveLimit | undefined;
+  readonly #recent = new RecentHandlers();
+  readonly #signs = new OverloadSigns(this.#recent);
+  #mode: 'applies' | 'lifted' = 'applies';
+  /** The latency at which the handlers were last found to be merely slow. Servers that share a queue can be wrong about that, so it decays. */
+  #slowMs = 0;
+  /** How far the target lies below its first value. */
+  #loweredByMs = 0;
+  #rejectedAtMs = -Infinity;
+  #probedAtMs = -Infinity;
 
-  /** @param allowedMs how long the caller waits. Impatient callers do not limit patient ones. */
-  admits(running: number, allowedMs: number, nowMs: number): boolean {
-    const limit = this.#activeAt(nowMs);
-    if (limit === undefined || allowedMs > 4 * limit.allowedMs) return true;
-    const shortQueueMs = Math.min(2 * this.#noLoadMs, (this.#noLoadMs + allowedMs) / 2);
-    const floorMs = Math.max(targetShare.last * allowedMs, shortQueueMs);
-    const targetMs = Math.max(floorMs, targetShare.first * allowedMs - limit.loweredByMs);
-    if (running < Math.max(minLimit, limit.perMs * targetMs)) {
-      limit.loweredByMs = Math.max(0, limit.loweredByMs - queueStep.admission / limit.perMs);
+  /** Of the handlers that have lately ended. */
+  get latencyMs(): number {
+    return this.#recent.weightedLatencyMs;
+  }
+
+  /** Whether a call was rejected within the last timeout. */
+  isRejecting(nowMs: number): boolean {
+    return nowMs - this.#rejectedAtMs < this.#recent.allowedMs;
+  }
+
+  /**
+   * @param allowedMs how long the caller waits. Impatient callers do not limit much more patient ones.
+   * @param mostShare the share of that time which the call may take, unless the floor is higher
+   */
+  admits(running: number, allowedMs: number, nowMs: number, mostShare = targetShare.first): boolean {
+    const recent = this.#recent;
+    const { perMs } = recent;
+    const floorMs = this.#floorMs;
+    const firstMs = targetShare.first * Math.max(recent.allowedMs, this.#loweredByMs > 0 ? 0 : allowedMs);
+    const commonMs = Math.max(floorMs, firstMs - this.#loweredByMs);
+    const targetMs = Math.min(commonMs, Math.max(mostShare * allowedMs, Math.min(floorMs, allowedMs)));
+    if (!this.#holdsFor(allowedMs, nowMs) || running < Math.max(minLimit, perMs * targetMs + 1)) {
+      this.#loweredByMs = Math.max(0, this.#loweredByMs - queueStep.admission / perMs);
       return true;
     }
-    if (targetMs > floorMs) limit.loweredByMs += queueStep.rejection / limit.perMs;
+    const elapsedMs = Math.min(nowMs - this.#rejectedAtMs, 1 / perMs);
+    this.#slowMs *= 0.5 ** (elapsedMs / (period.halfLife * recent.allowedMs));
+    this.#rejectedAtMs = nowMs;
+    if (commonMs > floorMs) {
+      this.#loweredByMs += queueStep.rejection / perMs;
+      this.#probedAtMs = nowMs;
+    } else if (nowMs - this.#probedAtMs > period.probe * recent.allowedMs) {
+      this.#loweredByMs = Math.max(firstMs - 2 * floorMs, (firstMs - floorMs) / 2);
+      this.#probedAtMs = nowMs;
+    }
     return false;
   }
 
-  /** @param running how many handlers run now */
-  onHandlerEnd(sample: HandlerSample, running: number, nowMs: number): void {
-    const { tookMs, allowedMs } = sample;
-    this.#measure(sample);
-    const isOverloaded = this.#signs.observe(sample, running, nowMs);
-    if (this.#activeAt(nowMs) === undefined && !isOverloaded) return;
-    this.#active ??= {
-      allowedMs,
-      expiresAtMs: 0,
-      perMs: 0,
-      best: { perMs: 0, running: 0, usualMs: 0 },
-      loweredByMs: 0,
-    };
-    const hasQueued =
-      Math.min(tookMs, this.#usualMs ?? 0) >
-      Math.max(queuedFactor * this.#noLoadMs, (targetShare.last * allowedMs) / 2);
-    if (isOverloaded || isLate(sample) || hasQueued)
-      this.#active.expiresAtMs = nowMs + this.#active.allowedMs / 2;
-    this.#adjust(this.#active, sample);
+  onHandlerEnd(sample: HandlerSample, nowMs: number): void {
+    const recent = this.#recent;
+    recent.add(sample, nowMs);
+    const isCalm = nowMs - this.#rejectedAtMs > period.calm * recent.allowedMs;
+    if (recent.areLate) {
+      const leastMs = (targetShare.first - targetShare.whileLate) * recent.allowedMs;
+      this.#loweredByMs = Math.max(this.#loweredByMs, leastMs);
+    } else if (isCalm) this.#loweredByMs = 0;
+    if (recent.areLate || recent.latencyMs > queuedFactor * this.#slowMs) this.#mode = 'applies';
+    if (sample.isCutShort) return;
+    this.#slowMs = Math.min(this.#slowMs, queuedFactor * recent.latencyMs);
+    if (!this.#signs.observe(sample, !isCalm, nowMs)) return;
+    this.#mode = 'lifted';
+    this.#slowMs = recent.latencyMs;
+    recent.forgetLateness();
   }
 
-  #measure({ runningAtStart, tookMs, isCutShort }: HandlerSample): void {
-    this.#throughputsPerMs[this.#nextInRing] = runningAtStart / tookMs;
-    this.#nextInRing = (this.#nextInRing + 1) % windowSize;
-    if (isCutShort) return;
-    this.#usualMs = movingAverage(this.#usualMs ?? tookMs, tookMs);
-    this.#noLoadMs = Math.min(this.#noLoadMs, this.#usualMs);
+  get #floorMs(): number {
+    const { allowedMs, usualMs, areLate } = this.#recent;
+    const noLoadMs = Math.max(usualMs, this.#slowMs);
+    const mostMs = Math.min((noLoadMs + allowedMs) / 2, (areLate ? targetShare.whileLate : 1) * allowedMs);
+    return Math.max(targetShare.last * allowedMs, Math.min(floorFactor * noLoadMs, mostMs));
   }
 
-  #adjust(limit: ActiveLimit, { runningAtStart, tookMs }: HandlerSample): void {
-    const { lower, upper } = quartilesOf(this.#throughputsPerMs);
-    const usualMs = this.#usualMs ?? tookMs;
-    const areLate = usualMs > limit.allowedMs;
-    limit.perMs = upper;
-    if (areLate || lower > limit.best.perMs) limit.best = { perMs: lower, running: runningAtStart, usualMs };
-    if (areLate) {
-      const maxLoweredMs = (targetShare.first - targetShare.whileLate) * limit.allowedMs;
-      limit.loweredByMs = Math.min(limit.loweredByMs, maxLoweredMs);
-    }
-    // By chance alone, the number of handlers varies by about its square root.
-    const hasFewerHandlers = runningAtStart < limit.best.running - 2 * Math.sqrt(limit.best.running);
-    const isNoQuicker = Math.min(usualMs, tookMs) > unchangedShare * limit.best.usualMs;
-    const isTooTight = hasFewerHandlers && isNoQuicker && upper < unchangedShare * limit.best.perMs;
-    if (isTooTight || runningAtStart <= minLimit)
-      this.#noLoadMs = Math.max(this.#noLoadMs, Math.min(usualMs, tookMs));
-    if (isTooTight) this.#active = undefined;
+  #holdsFor(allowedMs: number, nowMs: number): boolean {
+    const recent = this.#recent;
+    const isFresh = nowMs - recent.lastEndAtMs < Math.max(recent.allowedMs / 2, recent.weightedLatencyMs);
+    const isPatient = allowedMs > patientFactor * recent.allowedMs;
+    if (this.#mode === 'lifted' || !isFresh || isPatient) return false;
+    return this.#signs.showQueue || this.isRejecting(nowMs);
   }
-
-  #activeAt(nowMs: number): ActiveLimit | undefined {
-    if (this.#active !== undefined && nowMs >= this.#active.expiresAtMs) this.#active = undefined;
-    return this.#active;
-  }
-}
-
-function quartilesOf(values: readonly number[]): { lower: number; upper: number } {
-  const sorted = [...values].sort((one, other) => one - other);
-  const at = (share: number): number => sorted[Math.floor(share * sorted.length)] ?? Infinity;
-  return { lower: at(1 / 4), upper: at(3 / 4) };
 }

@@ -1,59 +1,79 @@
-/** So many handlers make a sign of overload. */
-const evidence = 8;
-/** Shares of the time that a caller allows: a shorter handler has not queued, and the margin is kept for the way back. */
-const share = { quick: 1 / 20, margin: 1 / 10 };
-/** How long after its deadline a handler may get its signal, and end. */
-const maxSignalDelayMs = 250;
-/** Throughputs within this factor count as the same. */
-const throughputSpread = 1.75;
+import { isLate } from './recent-handlers.ts';
+import type { HandlerSample, RecentHandlers } from './recent-handlers.ts';
 
-/** A handler that has ended. */
-export interface HandlerSample {
-  /** Handlers of the same method that ran at its start, including itself. */
-  readonly runningAtStart: number;
-  readonly tookMs: number;
-  /** How long its caller was willing to wait. */
-  readonly allowedMs: number;
-  /** It has failed or was cancelled, so it may not have done all its work. */
-  readonly isCutShort: boolean;
+/** So many handlers make a sign of overload. */
+const evidence = 6;
+/** By what factors the concurrency and the latency must have grown together, within so many timeouts. */
+const growth = { concurrency: 1.3, latency: 1.15, timeouts: 10 };
+/** Latencies between these multiples count as the same. */
+const sameLatency = { from: 0.85, to: 1.25 };
+/** The share of the concurrency that proves nothing is gained. A latency above half the timeout leaves less time to find that out. */
+const cut = { deep: 0.5, whileSlow: 0.9, slowLatencies: 1.25 };
+/** So few handlers do not queue behind each other. */
+export const minLimit = 2;
+
+interface Point {
+  readonly concurrency: number;
+  readonly latencyMs: number;
+  readonly atMs: number;
 }
 
 /**
- * Notices that the handlers of a method may be queueing for something, such as a database. There are two signs:
- *
- * - Most handlers outlive their callers.
- * - Their number and their duration have doubled at a steady throughput, and the next one would outlive its caller.
+ * Tells handlers that queue for something, such as a database, from those that are merely slow. The latency of a queue follows the
+ * concurrency: it grows with it, and falls when a limit cuts it.
  */
 export class OverloadSigns {
-  /** By how many the late handlers have lately outnumbered the others, up to `evidence`. */
-  #lateLead = 0;
-  /** Handlers in a row that have seen about the same throughput, and the values of the first. */
-  #plateau = { count: 0, perMs: 0, runningAtStart: 0, tookMs: 0, untilMs: 0 };
+  readonly #recent: RecentHandlers;
+  #lowest: Point = { concurrency: Infinity, latencyMs: 0, atMs: 0 };
+  /** The highest concurrency at the present latency. */
+  #peak: Point = { concurrency: 0, latencyMs: 0, atMs: 0 };
+  #hasGrown = false;
 
-  /** @param running how many handlers run now @returns whether there is a sign of overload */
-  observe(sample: HandlerSample, running: number, nowMs: number): boolean {
-    const { runningAtStart, tookMs, allowedMs } = sample;
-    this.#lateLead = isLate(sample)
-      ? Math.min(evidence, this.#lateLead + 1)
-      : Math.max(0, this.#lateLead - 1);
-    if (tookMs <= share.quick * allowedMs) return false;
-    const perMs = runningAtStart / tookMs;
-    const ratio = perMs / this.#plateau.perMs;
-    if (Math.max(ratio, 1 / ratio) > throughputSpread || nowMs > this.#plateau.untilMs)
-      this.#plateau = { count: 0, perMs, runningAtStart, tookMs, untilMs: nowMs + 3 * allowedMs };
-    const plateau = this.#plateau;
-    plateau.perMs = movingAverage(plateau.perMs, perMs);
-    const hasDoubled = runningAtStart >= 2 * plateau.runningAtStart && tookMs >= 2 * plateau.tookMs;
-    const isQueue = ++plateau.count >= evidence && hasDoubled;
-    return this.#lateLead >= evidence || (isQueue && running / perMs > (1 - share.margin) * allowedMs);
+  constructor(recent: RecentHandlers) {
+    this.#recent = recent;
   }
-}
 
-/** A handler that ends at its signal, such as a long poll, is not late. */
-export function isLate({ tookMs, allowedMs }: HandlerSample): boolean {
-  return tookMs > allowedMs + Math.min(share.margin * allowedMs, maxSignalDelayMs);
-}
+  get showQueue(): boolean {
+    return this.#recent.count >= evidence && (this.#hasGrown || this.#recent.areLate);
+  }
 
-export function movingAverage(average: number, value: number): number {
-  return average + (value - average) / 4;
+  /**
+   * @param isLimiting calls have lately been rejected
+   * @returns true if that has lowered the concurrency, but not the latency
+   */
+  observe(sample: HandlerSample, isLimiting: boolean, nowMs: number): boolean {
+    const { concurrency, latencyMs } = this.#recent;
+    const point = { concurrency, latencyMs, atMs: nowMs };
+    this.#noteGrowth(point, sample.allowedMs);
+    const change = latencyMs / this.#peak.latencyMs;
+    const isSameLatency = change >= sameLatency.from && change <= sameLatency.to;
+    const mayBeSlow = isLimiting && !isLate(sample);
+    if (!mayBeSlow || !isSameLatency || concurrency > this.#peak.concurrency) this.#peak = point;
+    if (!mayBeSlow || !this.#isCutInVain(point, sample)) return false;
+    this.#peak = point;
+    return true;
+  }
+
+  #noteGrowth(point: Point, allowedMs: number): void {
+    const isOutdated =
+      this.#recent.count <= 1 || point.atMs - this.#lowest.atMs > growth.timeouts * allowedMs;
+    if (isOutdated || point.concurrency < this.#lowest.concurrency) this.#lowest = point;
+    this.#hasGrown =
+      point.concurrency > growth.concurrency * this.#lowest.concurrency + minLimit &&
+      point.latencyMs > growth.latency * this.#lowest.latencyMs;
+  }
+
+  #isCutInVain(
+    { concurrency, latencyMs, atMs }: Point,
+    { runningAtStart, allowedMs }: HandlerSample,
+  ): boolean {
+    const peak = this.#peak;
+    const isSlow = latencyMs > allowedMs / 2;
+    const fewest = isSlow ? 2 * minLimit : minLimit;
+    if (runningAtStart <= fewest && concurrency <= fewest + 1) return true;
+    // By chance alone, the number of handlers varies by about its square root.
+    const deepCut = Math.min(cut.deep * peak.concurrency, peak.concurrency - 2 * Math.sqrt(peak.concurrency));
+    const staysSlow = isSlow && atMs - peak.atMs > cut.slowLatencies * latencyMs;
+    return concurrency < (staysSlow ? cut.whileSlow * peak.concurrency : deepCut);
+  }
 }

@@ -16,6 +16,8 @@ export type LogLevel = 'error' | 'warn' | 'info' | 'debug';
 export interface Host {
   /** Monotonic time in milliseconds from an arbitrary start. */
   nowMs(): number;
+  /** How long the event loop has been idle so far. Undefined if the host cannot tell. */
+  idleMs?(): number | undefined;
   /** Calls back once, not before `delayMs` from now, and never inside this call. */
   setTimer(delayMs: number, onExpiry: () => void): Timer;
   /** A uniformly distributed unsigned 32-bit integer. Peers must not be able to predict it, since identifiers depend on it. */

@@ -1,20 +1,25 @@
-import type { Host, Timer } from '@rserpool/pool-engine';
+import type { Host } from '@rserpool/pool-engine';
 import { BusyMap } from '@rserpool/pool-engine/internal';
 import type { BusyValues } from '@rserpool/pool-engine/internal';
 import type { InputBudgets } from '../memory-budget.ts';
-import { MethodLoad } from './method-load.ts';
+import { Admission } from './admission/admission.ts';
+import type { AdmissionOwner } from './admission/admission.ts';
+import { MethodLoad, streamPatienceMs } from './admission/method-load.ts';
+import { QueueForecast } from './admission/queue-forecast.ts';
+import { Rooms } from './admission/rooms.ts';
+import { SharedLimit } from './admission/shared-limit.ts';
 import { StallWatch } from './stall-watch.ts';
 
 /** Limits of a server, over all its clients. */
 export interface CallLimits {
-  /** Calls whose handlers run at the same time. Streams count only until they begin. */
+  /** Calls whose handlers run at the same time. Streams count until their first item. */
   readonly maxConcurrentCalls: number;
   /** Calls that wait for one of these to end. */
   readonly maxQueuedCalls: number;
   readonly maxStreams: number;
   /** Sessions that the server holds. Idle ones make room. */
   readonly maxSessions: number;
-  /** Whether a method whose handlers queue until they are late gets a concurrency limit of its own. */
+  /** Whether methods whose handlers queue until they are late get a concurrency limit. */
   readonly adaptiveConcurrency: boolean;
   /** Heap for inputs, which several servers can share. Default: no limit. */
   readonly budgets?: InputBudgets;
@@ -30,17 +35,8 @@ export const callLimitDefaults: CallLimits = {
 
 /** Work that is begun before answers get a chance to leave, and cancellations to arrive. A handler may block the event loop. */
 const sliceMs = 10;
-const orphanCheckMs = 100;
 /** The share of `maxConcurrentCalls` that runs may hold after their browser client has resent the call elsewhere. */
 const supersededShare = 1 / 4;
-
-/** What a handler holds while it runs. */
-export interface Room {
-  readonly load: MethodLoad;
-  readonly takenAtMs: number;
-  /** Handlers of the same method at that time, with this one. */
-  readonly running: number;
-}
 
 /** A call that waits for nothing but room. */
 export interface ScheduledCall {
@@ -48,9 +44,13 @@ export interface ScheduledCall {
   /** Since when it could have run. */
   readonly readyAtMs: number;
   readonly deadlineMs: number;
+  /** It continues earlier work, or its caller has asked to wait without limit. It is not rejected for a queue that is merely long. */
+  readonly isPatient?: boolean;
+  /** How long its caller lets the event loop stand. */
+  readonly maxBlockMs?: number;
   /** @returns true if it cannot run for a reason of its own; it is then added again later */
   defer?(nowMs: number): boolean;
-  start(room: Room): void;
+  start(admission: Admission): void;
   /** It will not run here. */
   shed(): void;
 }
@@ -63,34 +63,42 @@ export interface HeldSession {
   leave(cutsStreams?: boolean, to?: number): void;
 }
 
-/** Decides which calls of a server run, in the order of their arrival. It spends no time on those whose answer would come too late. */
-export class CallScheduler {
+/**
+ * A server's admission control. It decides which calls run, and spends no time on those whose answer would come too late.
+ *
+ * A call passes two checks. It waits in the order of arrival until there is room: below `maxConcurrentCalls`, and within what the event
+ * loop can finish at once. If that wait would be too long, it is rejected on arrival. Then it is rejected if its handler would queue for
+ * too long behind others, as for a database, which the {@link SharedLimit} notices.
+ */
+export class CallScheduler implements AdmissionOwner {
+  readonly host: Host;
+  readonly rooms: Rooms;
   readonly limits: CallLimits;
   readonly stalls: StallWatch;
   /** Called in the middle of a change of {@link activeCalls}, so the listener must read that number later. */
   onCallsChange: (() => void) | undefined;
   onSessionsChange: (() => void) | undefined;
-  readonly #host: Host;
   readonly #sessions = new BusyMap<HeldSession, HeldSession>();
   #streams = 0;
   readonly #queue = new BusyMap<ScheduledCall, ScheduledCall>();
   readonly #loads = new Map<string, MethodLoad>();
-  /** Handlers that run although their call is over, and until when each counts in `#running`. One that hangs must not take room for ever. */
-  readonly #orphans = new Map<Room, number>();
-  /** Runs only while calls wait, so that it keeps no process alive. */
-  #orphanTimer: Timer | undefined;
-  #running = 0;
+  /** By the range of their timeouts. */
+  readonly #sharedLimits = new Map<number, SharedLimit>();
+  /** Since the queue was last empty. */
+  #forecast: QueueForecast | undefined;
+  #hasQueuedHeavyCall = false;
   #begunMs = 0;
   #isStarting = false;
 
   constructor(host: Host, limits: Partial<CallLimits> = {}) {
-    this.#host = host;
-    this.stalls = new StallWatch(host);
+    this.host = host;
+    this.rooms = new Rooms(host, () => this.#onFree());
+    this.stalls = new StallWatch(host, (nowMs) => this.rooms.loop.onLook(nowMs));
     this.limits = { ...callLimitDefaults, ...limits };
   }
 
   get runningCalls(): number {
-    return this.#running;
+    return this.rooms.taken;
   }
 
   get queuedCalls(): number {
@@ -99,7 +107,7 @@ export class CallScheduler {
 
   /** Calls that are running, queued or streaming. */
   get activeCalls(): number {
-    return this.#running + this.#queue.size + this.#streams;
+    return this.rooms.taken - this.rooms.takenByStreams + this.#queue.size + this.#streams;
   }
 
   /**
@@ -107,7 +115,7 @@ export class CallScheduler {
    * while the resent call needs room again at each step. Near the limit, calls would queue behind their own superseded runs.
    */
   get hasRoomForResends(): boolean {
-    return this.#running <= supersededShare * this.limits.maxConcurrentCalls;
+    return this.rooms.taken <= supersededShare * this.limits.maxConcurrentCalls;
   }
 
   /** Oldest first. */
@@ -151,15 +159,11 @@ export class CallScheduler {
 
   /** Starts or sheds the call, now or later. */
   add(call: ScheduledCall): void {
-    if (this.#orphans.size > 0) this.#expireOrphans();
+    this.rooms.expire(this.#hasQueue);
     const { maxConcurrentCalls, maxQueuedCalls } = this.limits;
-    if (this.#running + this.#queue.size >= maxConcurrentCalls + maxQueuedCalls) call.shed();
-    else if (this.#queue.size === 0 && this.#hasRoom && !this.#isStarting) this.#startNext(call);
-    else {
-      this.#queue.set(call, call);
-      this.onCallsChange?.();
-      this.#startNext();
-    }
+    if (this.rooms.taken + this.#queue.size >= maxConcurrentCalls + maxQueuedCalls) call.shed();
+    else if (this.#isStarting || !this.#skipsQueue(call)) this.#enqueue(call);
+    else this.#startNext(call);
   }
 
   /** Forgets a call that has not started. */
@@ -168,51 +172,53 @@ export class CallScheduler {
     this.onCallsChange?.();
   }
 
-  /** A handler needs its room no longer. @param allowedMs how long its caller was willing to wait */
-  finish(room: Room, allowedMs: number, nowMs = this.#host.nowMs(), isCutShort = false): void {
-    room.load.onHandlerEnd(
-      { runningAtStart: room.running, tookMs: nowMs - room.takenAtMs, allowedMs, isCutShort },
-      nowMs,
-    );
-    this.#free(room);
+  onExpiry(): void {
+    if (this.#queue.size > 0) this.rooms.expire(this.#hasQueue);
   }
 
-  addOrphan(room: Room, untilMs: number): void {
-    this.#orphans.set(room, untilMs);
-    if (this.#queue.size > 0) this.#expireOrphans();
-  }
-
-  onOrphanEnd(room: Room, allowedMs: number): void {
-    if (this.#orphans.delete(room)) this.finish(room, allowedMs);
-  }
-
-  #free({ load }: Room): void {
-    load.running--;
-    this.#running--;
-    this.onCallsChange?.();
-    if (this.#queue.size > 0) this.#startNext();
-  }
-
-  #expireOrphans(): void {
-    if (this.#orphanTimer !== undefined) return;
-    this.#orphanTimer = this.#host.setTimer(orphanCheckMs, () => {
-      this.#orphanTimer = undefined;
-      if (this.#queue.size > 0 && this.#orphans.size > 0) this.#expireOrphans();
-    });
-    const nowMs = this.#host.nowMs();
-    for (const [room, untilMs] of this.#orphans)
-      if (untilMs <= nowMs && this.#orphans.delete(room)) this.#free(room);
-  }
+  readonly #hasQueue = (): boolean => this.#queue.size > 0;
 
   get #hasRoom(): boolean {
-    return this.#running < this.limits.maxConcurrentCalls && this.#begunMs < sliceMs;
+    const { rooms, limits } = this;
+    return rooms.taken < limits.maxConcurrentCalls && !rooms.isLoopFull && this.#begunMs < sliceMs;
+  }
+
+  #skipsQueue({ method }: ScheduledCall): boolean {
+    const isEmpty = this.#queue.size === 0;
+    if (isEmpty && this.#hasRoom) return true;
+    const isBehindHeavyCalls = this.rooms.isLoopFull || (!isEmpty && this.#hasQueuedHeavyCall);
+    const hasPlace = this.rooms.taken < this.limits.maxConcurrentCalls;
+    return isBehindHeavyCalls && hasPlace && this.#loadOf(method).weight === 'light';
+  }
+
+  #enqueue(call: ScheduledCall): void {
+    const nowMs = this.host.nowMs();
+    const load = this.#loadOf(call.method);
+    if (this.#queue.size === 0 || this.#forecast === undefined) {
+      this.#forecast = new QueueForecast(nowMs);
+      this.#hasQueuedHeavyCall = false;
+    }
+    const spareMs = call.readyAtMs + patienceOf(call, load) - nowMs - (load.usualMs ?? 0);
+    if (!this.#forecast.admits(this.#queue.size, Math.max(0, spareMs))) {
+      call.shed();
+      return;
+    }
+    this.#hasQueuedHeavyCall ||= load.weight === 'heavy';
+    this.#queue.set(call, call);
+    this.onCallsChange?.();
+    this.#startNext();
+  }
+
+  #onFree(): void {
+    this.onCallsChange?.();
+    if (this.#queue.size > 0) this.#startNext();
   }
 
   /** @param first has room, and has skipped the empty queue, as most calls do */
   #startNext(first?: ScheduledCall): void {
     if (this.#isStarting) return; // a call has ended as soon as it was started
     this.#isStarting = true;
-    if (first !== undefined) this.#giveTurn(first);
+    if (first !== undefined) this.#giveTurn(first, this.host.nowMs());
     while (this.#queue.size > 0 && this.#hasRoom) this.#startQueued();
     this.#isStarting = false;
   }
@@ -222,21 +228,22 @@ export class CallScheduler {
     for (const call of this.#queue.values()) {
       if (!this.#hasRoom) return;
       this.#queue.delete(call);
-      this.#giveTurn(call);
+      const nowMs = this.host.nowMs();
+      if (this.#giveTurn(call, nowMs)) this.#forecast?.onStart(nowMs);
     }
   }
 
-  #giveTurn(call: ScheduledCall): void {
+  /** @returns whether the call has started */
+  #giveTurn(call: ScheduledCall, nowMs: number): boolean {
     this.onCallsChange?.();
-    const nowMs = this.#host.nowMs();
-    if (call.defer?.(nowMs) === true) return;
-    let load = this.#loads.get(call.method);
-    if (load === undefined)
-      this.#loads.set(call.method, (load = new MethodLoad(this.limits.adaptiveConcurrency)));
-    const { usualMs = sliceMs } = load;
-    if (this.#isTooLate(call, usualMs, nowMs) || !load.admits(call.deadlineMs - call.readyAtMs, nowMs))
-      call.shed();
-    else this.#start(call, { load, takenAtMs: nowMs, running: ++load.running });
+    if (call.defer?.(nowMs) === true) return false;
+    const load = this.#loadOf(call.method);
+    const isAdmitted =
+      !this.#isTooLate(call, load.usualMs ?? sliceMs, nowMs) &&
+      (call.isPatient === true || load.admits(patienceOf(call, load), nowMs));
+    if (isAdmitted) this.#start(call, load, nowMs);
+    else call.shed();
+    return isAdmitted;
   }
 
   /** A call that has hardly waited gets its chance however slow its method is. A tenth of its time is kept for the way back. */
@@ -246,14 +253,36 @@ export class CallScheduler {
     return nowMs >= deadlineMs || (hasWaited && nowMs + usualMs + marginMs > deadlineMs);
   }
 
-  #start(call: ScheduledCall, room: Room): void {
-    this.#running++;
-    this.#begunMs += room.load.blockingMs ?? sliceMs;
-    if (this.#begunMs >= sliceMs)
-      this.#host.setTimer(0, () => {
+  #start(call: ScheduledCall, load: MethodLoad, nowMs: number): void {
+    const hadTime = this.#begunMs < sliceMs;
+    this.#begunMs += load.blockingMs ?? sliceMs;
+    if (hadTime && this.#begunMs >= sliceMs)
+      this.host.setTimer(0, () => {
         this.#begunMs = 0;
         this.#startNext();
       });
-    call.start(room);
+    const room = this.rooms.take(load, call.maxBlockMs ?? Infinity, nowMs);
+    call.start(new Admission(this, room, call.deadlineMs - call.readyAtMs));
+    this.rooms.onStarted(room);
   }
+
+  #loadOf(method: string): MethodLoad {
+    let load = this.#loads.get(method);
+    if (load !== undefined) return load;
+    load = new MethodLoad(this.limits.adaptiveConcurrency ? (range) => this.#limitOf(range) : undefined);
+    this.#loads.set(method, load);
+    return load;
+  }
+
+  #limitOf(range: number): SharedLimit {
+    const limit = this.#sharedLimits.get(range) ?? new SharedLimit();
+    this.#sharedLimits.set(range, limit);
+    return limit;
+  }
+}
+
+/** How long a call may take, or a stream until its first item, before it is better rejected. */
+function patienceOf({ readyAtMs, deadlineMs, isPatient }: ScheduledCall, load: MethodLoad): number {
+  if (isPatient === true) return Infinity;
+  return deadlineMs === Infinity && load.hasStreams ? streamPatienceMs : deadlineMs - readyAtMs;
 }

@@ -83,6 +83,10 @@ export class CallWork {
     return this.#state !== undefined && this.#state.changes()?.size !== 0;
   }
 
+  get isLive(): boolean {
+    return this.#progress?.position.isLive === true;
+  }
+
   /** Whether the handler may go on. */
   get hasCredit(): boolean {
     if (this.#link.isCongested) return false;

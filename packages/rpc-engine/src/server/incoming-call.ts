@@ -6,7 +6,7 @@ import type { CallFailure } from '../call-failures.ts';
 import { sealMethod, uploadWindow } from '../call-messages.ts';
 import type { CallHead, CallMeta, CallStatus, Departure, Received } from '../call-messages.ts';
 import type { EncodedValue } from '../values.ts';
-import type { Room } from './call-scheduler.ts';
+import type { Admission } from './admission/admission.ts';
 import { CallTally, endingOf } from './call-ending.ts';
 import type { CallInput } from './call-input.ts';
 import { CallWork } from './call-work.ts';
@@ -33,7 +33,7 @@ const waitingCallBytes = 512;
  * - `waiting`: for its turn in its session, or for room at the server. Its input counts against its connection.
  * - `starting`: it has room, and waits until the client holds the defaults of a new state. It has no handler yet.
  * - `running`: its journal arrives, its handler works, and other calls of its session wait.
- * - `streaming`: it takes the room of a stream instead, and other calls go on beside it.
+ * - `streaming`: it counts among the open streams, and other calls go on beside it. It keeps its room until its first item.
  * - `over`: its link has forgotten it, and what its handler still does is ignored. That handler keeps its room for a grace period.
  */
 export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
@@ -49,7 +49,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   #phase: CallPhase = 'waiting';
   #readyAtMs: number;
   #deadlineMs: number;
-  #room: Room | undefined;
+  #admission: Admission | undefined;
   #cancelledAtMs = Infinity;
   #departure: Departure | undefined;
   /** It counts as refused, whether it then fails or moves. */
@@ -123,6 +123,17 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   get deadlineMs(): number {
     return this.#deadlineMs;
+  }
+
+  get isPatient(): boolean {
+    const { journal, received, mayMove, firm, left } = this.head;
+    const continuesStream = received > 0 || (mayMove === true && left === undefined);
+    return journal === true || continuesStream || (firm === true && left === undefined);
+  }
+
+  /** A third of the time after which the client takes a silent server for dead. */
+  get maxBlockMs(): number {
+    return this.#link.hello.workingMs;
   }
 
   get remainingMs(): number {
@@ -212,10 +223,11 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     this.#session.shed(this);
   }
 
-  start(room: Room): void {
+  start(admission: Admission): void {
     const handsOver = this.#session.owesDefaults && this.method !== sealMethod;
-    this.#room = room;
-    this.#enter(handsOver ? 'starting' : 'running', room.takenAtMs);
+    this.#admission = admission;
+    if (this.upload !== undefined) admission.ignoreDuration(); // its caller sets the pace
+    this.#enter(handsOver ? 'starting' : 'running', admission.startedAtMs);
     if (handsOver) this.#session.answer('progress', this.head.id, undefined, { commit: 'defaults' });
     else this.#run();
   }
@@ -306,7 +318,14 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   beginJournal(): void {
     const failure = this.#isOver ? undefined : this.#work.beginJournal();
     if (failure !== undefined) this.abandon(failure);
-    else if (this.head.firm !== true) this.#deadlineMs = Infinity; // the client counts from the last step
+    else this.#onSteps();
+  }
+
+  onStep(timeoutMs: number | undefined): ((hasThrown: boolean) => void) | undefined {
+    const { firm, left } = this.head;
+    if (timeoutMs !== undefined) return this.#admission?.onStep(timeoutMs);
+    if (firm === true) return undefined; // the call is judged as a whole
+    return this.#admission?.onStep(this.#phase === 'streaming' ? undefined : (left ?? Infinity));
   }
 
   sendStatus(status: CallStatus): void {
@@ -315,6 +334,13 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   continues(continuation: Continuation = 'skipping'): void {
     this.#work.progress.position.continues(continuation);
+    this.onMayBeQuiet();
+  }
+
+  onMayBeQuiet(): void {
+    if (this.#phase !== 'streaming') return;
+    this.#admission?.freeRoom();
+    if (this.#work.isLive && this.head.firm !== true) this.#admission?.ignoreDuration();
   }
 
   restart(runsAgain: boolean): object {
@@ -332,7 +358,9 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     }
     if (this.head.firm !== true) this.#deadlineMs = Infinity;
     this.#work.beginStream(isPaced);
+    this.#admission?.onStream(this.head.firm === true || this.journal !== undefined);
     this.#enter('streaming');
+    if (this.#work.isLive) this.onMayBeQuiet();
     this.#session.onStream(this);
     return true;
   }
@@ -341,6 +369,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     if (!flushesLater) this.journal?.flush();
     const failure = this.beginStream(false) ? this.#work.item(this.#link.encodeItem(value)) : undefined;
     if (failure !== undefined) this.abandon(failure);
+    else if (!this.#isOver) this.#admission?.finish();
     return this.#isOver || this.#work.hasCredit; // one that is over need not wait for anything
   }
 
@@ -399,10 +428,17 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     if (failure !== undefined) this.fail(failure);
     else if (this.journal === undefined) runHandler();
     else {
-      if (this.head.firm !== true) this.#deadlineMs = Infinity;
+      this.#onSteps();
       if (this.#departure !== undefined) this.onCredit(Infinity);
       this.journal.load(this.#session.kept !== undefined, runHandler);
     }
+  }
+
+  /** The default timeout counts from the last step, so each step is judged by itself. */
+  #onSteps(): void {
+    if (this.head.firm === true) return;
+    this.#deadlineMs = Infinity;
+    this.#admission?.ignoreDuration();
   }
 
   #seal(): void {
@@ -446,24 +482,17 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
       this.#work.stop();
     }
     if (last === 'streaming') scheduler.removeStream();
-    if (last === 'running' || last === 'starting') this.#freeRoom(nowMs);
-    else if (phase === 'over' && last !== 'over') this.#input.releaseAfter(this.#handler);
+    if (phase === 'over' && last !== 'over') this.#release(nowMs);
     if (last !== 'waiting') return;
     scheduler.remove(this);
     link.onWaited(this.#sizeBytes, nowMs - this.#readAtMs);
   }
 
-  #freeRoom(nowMs: number): void {
-    const { scheduler } = this.#link.options;
-    const room = this.#room;
-    if (room === undefined) return;
-    // The client of a call with steps keeps the deadline itself. An earlier cancellation is the user's, and no sign of overload.
-    const allowedMs =
-      this.#deadlineMs < Infinity
-        ? this.#deadlineMs - this.#readyAtMs
-        : Math.max(this.#cancelledAtMs - this.#readyAtMs, this.head.left ?? Infinity);
-    if (this.#isOver && this.#input.releaseAfter(this.#handler, () => scheduler.onOrphanEnd(room, allowedMs)))
-      scheduler.addOrphan(room, Math.min(nowMs, this.#cancelledAtMs) + graceMs.alone);
-    else scheduler.finish(room, allowedMs, nowMs, this.#tally.isCutShort);
+  /** A handler that outlives its call still counts as load. */
+  #release(nowMs: number): void {
+    const admission = this.#admission;
+    if (this.#input.releaseAfter(this.#handler, () => admission?.finish()))
+      admission?.keepRoomUntil(Math.min(nowMs, this.#cancelledAtMs) + graceMs.alone);
+    else admission?.finish(this.#tally.isCutShort, nowMs);
   }
 }

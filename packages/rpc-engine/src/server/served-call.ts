@@ -42,9 +42,16 @@ export interface ServedCall {
   claim(owner: string | undefined): boolean;
   /** Begins the journal. If the call can have none, it fails. */
   beginJournal(): void;
+  /**
+   * A step's function starts, whose duration may show an overload.
+   * @param timeoutMs that of the step @returns to be called when the function has ended
+   */
+  onStep(timeoutMs: number | undefined): ((hasThrown: boolean) => void) | undefined;
   sendStatus(status: CallStatus): void;
   /** Says, before the first item, that this run leaves out those. Otherwise it must yield them again. */
   continues(continuation?: Continuation): void;
+  /** The stream follows a log, so it may have no first item for long. */
+  onMayBeQuiet(): void;
   /**
    * The call is a stream, so others need not wait for it.
    * @param isPaced there is credit for an item only when the application asks for it

@@ -10,6 +10,7 @@ export class StallWatch {
   /** Counts the expiries of the timer. */
   looks = 0;
   readonly #host: Host;
+  readonly #onLook: ((nowMs: number) => void) | undefined;
   readonly #users = new Set<object>();
   /** Of the last looks. */
   #delaysMs: number[] = [];
@@ -17,8 +18,9 @@ export class StallWatch {
   #endsAtMs = 0;
   #timer: Timer | undefined;
 
-  constructor(host: Host) {
+  constructor(host: Host, onLook?: (nowMs: number) => void) {
     this.#host = host;
+    this.#onLook = onLook;
   }
 
   /** The delays of the last `looksToCatchUp` looks, and of the one that is overdue. */
@@ -43,6 +45,7 @@ export class StallWatch {
     this.#timer = this.#host.setTimer(lookIntervalMs, () => {
       const nowMs = this.#host.nowMs();
       this.looks++;
+      this.#onLook?.(nowMs);
       if (this.#delaysMs.push(Math.max(0, nowMs - this.#dueAtMs)) > looksToCatchUp) this.#delaysMs.shift();
       if (this.#dueAtMs < this.#endsAtMs) this.#lookLater();
       else this.#stop();

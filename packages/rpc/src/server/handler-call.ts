@@ -34,7 +34,7 @@ export class HandlerCall implements RunningCall {
   readonly #cancellation = new Cancellation();
   readonly #steps: CallSteps;
   readonly #budget: HeldBudget | undefined;
-  /** Undefined once the handler, its hooks and its steps have ended, or have become a stream. */
+  /** Undefined once the handler, its hooks and its steps have ended. */
   #onRest: (() => void) | undefined = ignore;
   #hasReadKey = false;
   #onCredit: (() => void) | undefined;
@@ -122,6 +122,7 @@ export class HandlerCall implements RunningCall {
   get received(): number {
     this.#steps.exclude("'call.received'");
     this.#hasReadReceived = true;
+    this.#served.onMayBeQuiet();
     return this.#served.received;
   }
 

@@ -105,9 +105,13 @@ export class HandlerRun {
   }
 
   #rest(): void {
+    this.#releaseDrain();
+    HandlerCall.rest(this.#call);
+  }
+
+  #releaseDrain(): void {
     if (this.#isBusy) this.#handler.busy.runs--;
     this.#isBusy = false;
-    HandlerCall.rest(this.#call);
   }
 
   /** While a run is under way, a hook gets that one again. */
@@ -199,7 +203,7 @@ export class HandlerRun {
   async #send(items: AsyncIterable<unknown>, invocation?: Invocation): Promise<unknown> {
     const { mapItems, isPaced } = this.#handler;
     this.#streamed = this.#running;
-    this.#rest(); // a stream whose reader has left may wait for its next event for ever
+    this.#releaseDrain(); // a stream whose reader has left may wait for its next event for ever
     try {
       const sent = mapItems === undefined ? items : this.#mapped(items, mapItems);
       await this.#call.sendAll(sent, isPaced, invocation);

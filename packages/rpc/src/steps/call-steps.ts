@@ -172,12 +172,18 @@ export class CallSteps implements InvocationOwner {
     };
   }
 
-  #runFunction({ kind, name }: StepDefinition, run: () => Promise<unknown>): Promise<unknown> {
+  #runFunction({ kind, name, options }: StepDefinition, run: () => Promise<unknown>): Promise<unknown> {
+    const onEnd = kind === 'step' ? this.served.onStep(options.timeoutMs) : undefined;
     const hook = Reflect.get(this.#call, aroundStep) as StepHook | undefined;
     const running = hook === undefined ? run() : hook(name, run);
     if (kind === 'step') {
       const functions = (this.runningFunctions ??= new Set()).add(running);
       this.#settings.monitor.track(running, () => functions.delete(running));
+      if (onEnd !== undefined)
+        running.then(
+          () => onEnd(false),
+          () => onEnd(true),
+        );
     }
     return running;
   }

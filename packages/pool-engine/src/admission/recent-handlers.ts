@@ -1,0 +1,93 @@
+/** The throughput is counted over at least so many handlers, and this share of a timeout. */
+const throughputWindow = { handlers: 16, share: 1 / 4 };
+/** The latency is an average over this share of a timeout, and at least two handlers. */
+const latencyWindowShare = 1 / 8;
+/** Timeouts and usual latencies are averages of this many handlers. */
+const settingsWindow = 16;
+/** By how many the late handlers must outnumber the others, and the most that is counted. */
+const lateLead = { evidence: 4, most: 8 };
+/** How long after its deadline a handler may get its signal, and end: a share of its timeout, up to a limit. */
+const signalDelay = { share: 1 / 10, mostMs: 250 };
+
+/** A handler that has ended. */
+export interface HandlerSample {
+  /** Handlers under the same limit that ran at its start, including itself. */
+  readonly runningAtStart: number;
+  readonly tookMs: number;
+  /** How long its caller was willing to wait. */
+  readonly allowedMs: number;
+  /** How long it takes without a queue, if that is known. */
+  readonly usualMs?: number;
+  /** It has failed or was cancelled, so it may not have done all its work. */
+  readonly isCutShort: boolean;
+}
+
+/** Moving averages of the handlers that have lately ended. They begin anew when nothing has run in between. */
+export class RecentHandlers {
+  /** How many handlers the throughput is based on. */
+  count = 0;
+  lastEndAtMs = -Infinity;
+  /** How many ran at the start of each. */
+  concurrency = 0;
+  latencyMs = 0;
+  allowedMs = 0;
+  usualMs = 0;
+  #elapsedMs = 0;
+  #latencySquare = 0;
+  #lateLead = 0;
+
+  /** Most of them have outlived their callers. */
+  get areLate(): boolean {
+    return this.#lateLead >= lateLead.evidence;
+  }
+
+  /** The latency if long handlers weigh more, since they are the ones that become late. */
+  get weightedLatencyMs(): number {
+    return this.#latencySquare / Math.max(1, this.latencyMs);
+  }
+
+  /** The throughput, reduced as far as the latencies differ. */
+  get perMs(): number {
+    const throughput = (this.count + 1) / Math.max(1, this.#elapsedMs);
+    return throughput * Math.min(1, this.latencyMs / this.weightedLatencyMs || 1);
+  }
+
+  add(sample: HandlerSample, nowMs: number): void {
+    const { tookMs, allowedMs, usualMs = 0, runningAtStart } = sample;
+    const gapMs = nowMs - this.lastEndAtMs;
+    this.lastEndAtMs = nowMs;
+    this.#lateLead = Math.max(0, Math.min(lateLead.most, this.#lateLead + (isLate(sample) ? 1 : -1)));
+    const wasIdle = gapMs > 1.1 * tookMs;
+    if (wasIdle) this.count = this.#elapsedMs = 0;
+    else this.#countEnd(gapMs, allowedMs);
+    const weight = Math.max(1 / (this.count + 1), Math.min(1 / 2, gapMs / (latencyWindowShare * allowedMs)));
+    this.latencyMs += weight * (tookMs - this.latencyMs);
+    this.#latencySquare += weight * (tookMs * tookMs - this.#latencySquare);
+    this.concurrency += weight * (runningAtStart - this.concurrency);
+    const settingsWeight = 1 / Math.min(settingsWindow, this.count + 1);
+    this.allowedMs += settingsWeight * (allowedMs - this.allowedMs);
+    this.usualMs += settingsWeight * (usualMs - this.usualMs);
+  }
+
+  forgetLateness(): void {
+    this.#lateLead = 0;
+  }
+
+  #countEnd(gapMs: number, allowedMs: number): void {
+    const windowMs = Math.max(throughputWindow.share * allowedMs, this.latencyMs / 2);
+    this.count++;
+    this.#elapsedMs += gapMs;
+    const kept = Math.min(1, Math.max(throughputWindow.handlers / this.count, windowMs / this.#elapsedMs));
+    this.count *= kept;
+    this.#elapsedMs *= kept;
+  }
+}
+
+/** A handler that ends at its signal, such as a long poll, is not late. */
+export function isLate({ tookMs, allowedMs }: HandlerSample): boolean {
+  return tookMs > allowedMs + Math.min(signalDelay.share * allowedMs, signalDelay.mostMs);
+}
+
+export function movingAverage(average: number, value: number): number {
+  return average + (value - average) / 4;
+}

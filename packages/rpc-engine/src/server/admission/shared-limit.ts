@@ -1,0 +1,42 @@
+import { ConcurrencyLimit } from '@rserpool/pool-engine/internal';
+import type { Operation } from './operation.ts';
+
+/** Timeouts within this factor of each other share a limit. The ranges begin at 2 s, 16 s, and so on. */
+const timeoutRange = { factor: 8, firstMs: 2_000 };
+
+/** Work with very different timeouts is limited apart, so that impatient callers do not limit patient ones. */
+export function rangeOf(timeoutMs: number): number {
+  return Math.floor(Math.log(Math.max(1, timeoutMs) / timeoutRange.firstMs) / Math.log(timeoutRange.factor));
+}
+
+/**
+ * The concurrency limit that the delayed operations of a server share. They probably wait for the same resource, such as a database, and
+ * none of them could shorten its queue alone. Operations that take their usual time are neither counted nor limited.
+ */
+export class SharedLimit {
+  /** Counts the delayed waits that have ended. */
+  ends = 0;
+  readonly limit = new ConcurrencyLimit();
+  readonly #delayed = new Set<Operation>();
+
+  /** The open waits of all delayed operations. */
+  get running(): number {
+    let running = 0;
+    for (const operation of this.#delayed) running += operation.running;
+    return running;
+  }
+
+  has(operation: Operation): boolean {
+    return this.#delayed.size > 0 && this.#delayed.has(operation);
+  }
+
+  set(operation: Operation, isDelayed: boolean): void {
+    if (isDelayed) this.#delayed.add(operation);
+    else if (this.#delayed.size > 0) this.#delayed.delete(operation);
+  }
+
+  admits(timeoutMs: number, nowMs: number, mostShare?: number): boolean {
+    for (const operation of this.#delayed) operation.forgetOverdue(nowMs);
+    return this.limit.admits(this.running, timeoutMs, nowMs, mostShare);
+  }
+}
