@@ -48,7 +48,8 @@ function drawCandidate(draw: Draw, apiKind: Api['kind']): Shape {
     timeoutMs: timeoutBy === 'default' ? defaultTimeoutMs : draw.oneOf(500, 1_000, 3_000, 3_000, 10_000),
     factor: draw.oneOf(1.5, 2, 3, 3, 3, 3, 5, 10),
   };
-  const methods = [...drawQueuingMethods(draw, basics), ...drawOtherMethods(draw, basics)];
+  const queuing = drawQueuingMethods(draw, basics);
+  const methods = [...queuing, ...drawOtherMethods(draw, basics, queuing)];
   const usesCache = resourcesOf(methods).some((each) => each.kind === 'event-loop' && each.after === 'cache');
   const phases = drawPhases(draw, basics, methods);
   // A server cannot know what its handlers cost before the first has run.
@@ -132,11 +133,18 @@ function drawMethodsOf(draw: Draw, basics: Basics, resource: Resource): Omit<Met
 }
 
 /** Methods that never queue, and that an overload of others must not touch. */
-function drawOtherMethods(draw: Draw, { apiKind, timeoutMs, factor }: Basics): Method[] {
+function drawOtherMethods(
+  draw: Draw,
+  { apiKind, timeoutMs, factor }: Basics,
+  queuing: readonly Method[],
+): Method[] {
+  // No computation can be interrupted, so one can delay the start of a call, and another one its end.
+  const computingMs = queuing.map(({ resource, maxMs }) => (resource?.kind === 'event-loop' ? maxMs : 0));
+  const usableMs = timeoutMs - 2 * Math.max(...computingMs);
   const quick = { name: 'quick', form: 'call', meanMs: 1, maxMs: 1, distribution: 'constant' } as const;
   const slow = {
-    meanMs: 0.5 * timeoutMs,
-    maxMs: 0.8 * timeoutMs,
+    meanMs: 0.5 * usableMs,
+    maxMs: 0.8 * usableMs,
     distribution: draw.oneOf<Distribution>('constant', 'exponential'),
   };
   const waiting = { distribution: 'exponential', meanMs: 15_000, maxMs: 25_000 } as const;
