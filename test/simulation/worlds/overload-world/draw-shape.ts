@@ -26,10 +26,12 @@ type Basics = Pick<Shape, 'servers' | 'timeoutMs' | 'timeoutBy' | 'factor'> & {
 export function drawShape(seed: number): Shape {
   const draw = new Draw(new RandomStream(seed, 'shape'));
   const apiKind = draw.chance(0.75) ? 'calls' : draw.chance(0.75) ? 'messages' : 'session-per-message';
+  // Most shapes with work of a millisecond have too many calls, so chance alone would hardly ever yield one.
+  const maxMeanMs = seed % 16 === 0 ? 2 : Infinity;
   for (;;) {
     const shape = drawCandidate(draw, apiKind);
     const shares = calmShares.slice(draw.oneOf(0, 1, 2, 2, 4));
-    if (!hasUsefulSize(shape)) continue;
+    if (!hasUsefulSize(shape) || (shape.methods[0]?.meanMs ?? 0) > maxMeanMs) continue;
     const calmShare = shares.find((share) => isCalm(draw, { ...shape, calmShare: share }));
     if (calmShare !== undefined) return { ...shape, calmShare };
   }
