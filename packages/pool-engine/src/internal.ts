@@ -35,9 +35,10 @@ export { ServedCommitSession } from './session/commits/served-commit-session.ts'
 export type { CommitParts, ServedCommitHandler } from './session/commits/served-commit-session.ts';
 export type { Withdraw } from './session/plain/request-queue.ts';
 export type { LossCause } from './session/plain/lost-messages.ts';
-export { ConcurrencyLimit } from './admission/concurrency-limit.ts';
+export { Operation } from './admission/operation.ts';
+export type { Patience, Wait } from './admission/operation.ts';
+export { SharedLimit, rangeOf } from './admission/shared-limit.ts';
 export { movingAverage } from './admission/recent-handlers.ts';
-export type { HandlerSample } from './admission/recent-handlers.ts';
 export { Quarantine, otherServerTimeoutMs } from './session/losses/quarantine.ts';
 export type { QuarantineOptions, QuarantineOwner } from './session/losses/quarantine.ts';
 export {

@@ -58,6 +58,8 @@ export {
 } from './policies/policy-module.ts';
 export { PolicyReporter, statusWithoutSessions } from './policies/policy-reporter.ts';
 export { reportedPolicy } from './policies/reported-policy.ts';
+export { heapSize, maxYoungGenerationBytes, measureMemory, mebibyte } from './heap-size.ts';
+export type { HeapSize } from './heap-size.ts';
 export { Batches } from './pool-element/batches.ts';
 export { poolElementChecks } from './pool-element/pool-element-options.ts';
 export { portProblem } from './pool-element/port-probe.ts';

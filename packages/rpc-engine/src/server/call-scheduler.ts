@@ -1,5 +1,5 @@
 import type { Host } from '@rserpool/pool-engine';
-import { BusyMap } from '@rserpool/pool-engine/internal';
+import { BusyMap, SharedLimit } from '@rserpool/pool-engine/internal';
 import type { BusyValues } from '@rserpool/pool-engine/internal';
 import type { InputBudgets } from '../memory-budget.ts';
 import { Admission } from './admission/admission.ts';
@@ -7,7 +7,6 @@ import type { AdmissionOwner } from './admission/admission.ts';
 import { MethodLoad, streamPatienceMs } from './admission/method-load.ts';
 import { QueueForecast } from './admission/queue-forecast.ts';
 import { Rooms } from './admission/rooms.ts';
-import { SharedLimit } from './admission/shared-limit.ts';
 import { StallWatch } from './stall-watch.ts';
 
 /** Limits of a server, over all its clients. */

@@ -1,8 +1,8 @@
-import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
+import { getHeapStatistics } from 'node:v8';
+import { heapSize, maxYoungGenerationBytes, measureMemory, mebibyte } from '@rserpool/pool/internal';
+import type { HeapSize } from '@rserpool/pool/internal';
 import { HeldBudget, MemoryBudget } from '@rserpool/rpc-engine';
-import type { InputBudgets, MeasuredMemory } from '@rserpool/rpc-engine';
-import { heapSize, maxYoungGenerationBytes, mebibyte } from './heap-size.ts';
-import type { HeapSize } from './heap-size.ts';
+import type { InputBudgets } from '@rserpool/rpc-engine';
 
 export interface HeapBudgets extends InputBudgets {
   /** For the HTTP requests of gateways and handlers. */
@@ -20,8 +20,8 @@ const minBudgetBytes = 16 * mebibyte;
 const buffersPerBody = 3;
 /** What Node and the library take before the first request. */
 const idleHeapBytes = 8 * mebibyte;
-/** Shares of the old generation. V8 collects it at the latest halfway between its live objects and its limit, so `tight` is not only garbage. */
-const heapShares = { held: 1 / 2, tight: 3 / 4, critical: 7 / 8 };
+/** Of the old generation. */
+const heldShare = 1 / 2;
 
 /** Bundlers can give each route its own copy of this module, but all copies share one heap. */
 const shared = Symbol.for('rserpool.heap-budgets.v3');
@@ -61,22 +61,8 @@ function newBudgets(heap: HeapSize): HeapBudgets {
     requests: new MemoryBudget(budgetBytes, hasSpareHeap),
     waiting: new MemoryBudget(budgetBytes, hasSpareHeap),
     running: new MemoryBudget(budgetBytes, hasSpareHeap),
-    held: new HeldBudget(heapShares.held * heap.oldGenerationBytes, () => measureMemory(heap)),
+    held: new HeldBudget(heldShare * heap.oldGenerationBytes, () => measureMemory(heap)),
     bodies,
     maxRequestBytes: heap.oldGenerationBytes - idleHeapBytes,
   };
-}
-
-function measureMemory({ oldGenerationBytes }: HeapSize): MeasuredMemory {
-  const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
-  const tightBytes = heapShares.tight * oldGenerationBytes;
-  const oldBytes = heapBytes < tightBytes ? heapBytes : heapBytes - youngBytes();
-  if (oldBytes < tightBytes) return { level: 'roomy', bufferBytes };
-  return { level: oldBytes < heapShares.critical * oldGenerationBytes ? 'tight' : 'critical', bufferBytes };
-}
-
-/** Mostly garbage, and from Node 24 on up to 64 MiB. Bun and older releases of Deno do not report spaces. */
-function youngBytes(): number {
-  if ((process.versions['bun'] ?? process.versions['deno']) !== undefined) return 0;
-  return getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')?.space_used_size ?? 0;
 }

@@ -2,7 +2,7 @@ import { decodeText, encodeValue, textHeapBytes } from '@rserpool/rpc-engine';
 import type { EncodedValue, HeldBudget } from '@rserpool/rpc-engine';
 import type { Host, Timer } from '@rserpool/pool-engine';
 import { AsyncContext } from '@rserpool/runtime';
-import { mebibyte } from './heap-size.ts';
+import { mebibyte } from '@rserpool/pool/internal';
 
 /** A subscriber ends when this much waits for it. The second limit applies while half of the memory budget is in use. */
 const maxQueuedBytes = { usual: 16 * mebibyte, scarce: mebibyte };

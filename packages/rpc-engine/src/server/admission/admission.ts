@@ -1,6 +1,6 @@
 import type { Host } from '@rserpool/pool-engine';
+import type { Wait } from '@rserpool/pool-engine/internal';
 import { streamPatienceMs } from './method-load.ts';
-import type { Wait } from './operation.ts';
 import type { Room, Rooms } from './rooms.ts';
 
 /** A stream keeps its room until its first item: at least so long, or this multiple of its method's usual time. */

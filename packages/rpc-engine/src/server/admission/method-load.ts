@@ -1,9 +1,6 @@
-import { movingAverage } from '@rserpool/pool-engine/internal';
+import { Operation, movingAverage, rangeOf } from '@rserpool/pool-engine/internal';
+import type { Patience, SharedLimit, Wait } from '@rserpool/pool-engine/internal';
 import { LoopCost } from './loop-cost.ts';
-import { Operation } from './operation.ts';
-import type { Patience, Wait } from './operation.ts';
-import { rangeOf } from './shared-limit.ts';
-import type { SharedLimit } from './shared-limit.ts';
 
 /** How long a stream without a timeout may queue for its first item. */
 export const streamPatienceMs = 10_000;

@@ -1,5 +1,5 @@
 import { totalmem } from 'node:os';
-import { getHeapStatistics } from 'node:v8';
+import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import type * as WorkerThreads from 'node:worker_threads';
 
 export const mebibyte = 1_048_576;
@@ -8,6 +8,8 @@ export const maxYoungGenerationBytes = 192 * mebibyte;
 const denoYoungGenerationBytes = 96 * mebibyte;
 /** V8's young generation consists of two semi-spaces and an equally large space for large objects. */
 const semiSpacesPerYoungGeneration = 3;
+/** Shares of the old generation. V8 collects it at the latest halfway between its live objects and its limit, so `tight` is not only garbage. */
+const heapShares = { tight: 3 / 4, critical: 7 / 8 };
 
 export interface HeapSize {
   /** V8's `heap_size_limit`, which includes the young generation. */
@@ -27,6 +29,24 @@ export function heapSize(): HeapSize {
     process.versions['deno'] === undefined ? configuredInNode(limitBytes) : configuredInDeno(limitBytes);
   // V8 reports only the sum of both generations. When it chooses their sizes itself, as in a container, the old one has over 90 % of it.
   return { limitBytes, oldGenerationBytes: configuredBytes ?? limitBytes };
+}
+
+/** @returns how full the heap is, and the memory outside it, such as Buffers */
+export function measureMemory({ oldGenerationBytes }: HeapSize): {
+  level: 'roomy' | 'tight' | 'critical';
+  bufferBytes: number;
+} {
+  const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
+  const tightBytes = heapShares.tight * oldGenerationBytes;
+  const oldBytes = heapBytes < tightBytes ? heapBytes : heapBytes - youngBytes();
+  if (oldBytes < tightBytes) return { level: 'roomy', bufferBytes };
+  return { level: oldBytes < heapShares.critical * oldGenerationBytes ? 'tight' : 'critical', bufferBytes };
+}
+
+/** Mostly garbage, and from Node 24 on up to 64 MiB. Bun and older releases of Deno do not report spaces. */
+function youngBytes(): number {
+  if ((process.versions['bun'] ?? process.versions['deno']) !== undefined) return 0;
+  return getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')?.space_used_size ?? 0;
 }
 
 /** The old generation's size, if flags or a worker's limits set it. It can then be as little as a quarter of V8's limit. */

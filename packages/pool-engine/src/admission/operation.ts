@@ -1,4 +1,4 @@
-import { BusyMap } from '@rserpool/pool-engine/internal';
+import { BusyMap } from '../structures/busy-map.ts';
 import { Latency, quickShare } from './latency.ts';
 import type { SharedLimit } from './shared-limit.ts';
 

@@ -3,7 +3,7 @@ import { totalmem } from 'node:os';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 
-const module = new URL('../../dist/server/heap-size.js', import.meta.url).href;
+const module = new URL('../dist/heap-size.js', import.meta.url).href;
 const print = `import('${module}').then(({ heapSize }) => console.log(heapSize().oldGenerationBytes / 2 ** 20))`;
 const inWorker = (options: object): string =>
   `new (require('node:worker_threads').Worker)(${JSON.stringify(print)}, ${JSON.stringify({ eval: true, ...options })})`;

@@ -1,4 +1,4 @@
-import { ConcurrencyLimit } from '@rserpool/pool-engine/internal';
+import { ConcurrencyLimit } from './concurrency-limit.ts';
 import type { Operation } from './operation.ts';
 
 /** Timeouts within this factor of each other share a limit. The ranges begin at 2 s, 16 s, and so on. */
