@@ -38,8 +38,8 @@ const exactly = (servers: number, failure: string): Cost => ({ least: servers, m
 const always = (cost: Cost): Record<Death, Cost> => ({ exit: cost, heap: cost, block: cost });
 
 function session(service: 'messages' | 'commits'): PoisonClient {
-  const costs = always(exactly(5, 'no-element'));
-  return { manualRow: 'A message session', service, costs, loweredFailure: 'no-element' };
+  const costs = always(exactly(5, 'gave-up'));
+  return { manualRow: 'A message session', service, costs, loweredFailure: 'gave-up' };
 }
 
 function call(manualRow: string, method: string, cost: Cost): PoisonClient {

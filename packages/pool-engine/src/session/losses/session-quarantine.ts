@@ -201,6 +201,6 @@ export class SessionQuarantine {
 
   #warn(event: string, text: string): void {
     const { host, poolHandle } = this.#options;
-    host.log('warn', event, { text, for: `pool '${poolHandleText(poolHandle)}'` });
+    host.log('warn', event, { text, pool: poolHandleText(poolHandle), servers: this.#losses.servers });
   }
 }
