@@ -45,7 +45,10 @@ it('a request that has killed two of three elements is given up, and the next on
   ask('poison');
   ask('next');
   world.clock.runFor(15_000);
-  expect([replies, session.lossProblem]).toEqual([[], expect.stringContaining('stays off server 3')]);
+  expect([replies, session.lossProblem]).toEqual([
+    [],
+    expect.stringContaining('stays off server 0x00000003'),
+  ]);
   world.clock.runFor(3_000);
   expect([killed, replies]).toEqual([
     [1, 2],

@@ -3,8 +3,8 @@ import { ServedCommitSession } from '@rserpool/pool-engine/internal';
 import type { ElementService, ServiceContext } from '@rserpool/virtual-network';
 import { decode } from './chain.ts';
 
-/** What a server sends leaves after this time, as at the end of a turn of its event loop. A crash before that loses it. */
-const flushMs = 8;
+/** What a server sends leaves within this time, as at the end of a turn of its event loop. A crash before that loses it. */
+const maxFlushMs = 16;
 
 export type Failure = 'crash' | 'exception';
 
@@ -54,6 +54,7 @@ class OrderServer {
   readonly engine: ServedCommitSession;
   readonly #context: ServiceContext;
   readonly #crash: () => void;
+  readonly #flushMs: number;
   readonly #unread: Order[] = [];
   #isWorking = false;
   #unflushedCount = 0;
@@ -61,6 +62,7 @@ class OrderServer {
   constructor(association: Association, context: ServiceContext, crash: () => void, onDown: () => void) {
     this.#context = context;
     this.#crash = crash;
+    this.#flushMs = context.random.nextBetween(0, maxFlushMs);
     const { host, poolHandle, seal } = context;
     const ignore = (): void => undefined;
     this.engine = new ServedCommitSession(
@@ -135,7 +137,7 @@ class OrderServer {
 
   #flushLater(send: () => void): void {
     this.#unflushedCount++;
-    this.#after(flushMs, () => {
+    this.#after(this.#flushMs, () => {
       this.#unflushedCount--;
       send();
       this.engine.checkIdle();

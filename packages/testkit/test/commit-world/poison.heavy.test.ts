@@ -45,7 +45,7 @@ test('a session that gives up lists its messages, and the log names them without
     /^message 2 of the session \(31 bytes\) or one of the 1 after it has failed at 2 servers in a row/;
   expect(warnings('servers lost during session')).toEqual([expect.stringMatching(work)]);
   expect(warnings('session gave up')).toEqual([expect.stringMatching(work)]);
-  expect(session.engine.problem).toMatch(/Server \d+ is spared, and no other has taken it within 15000 ms/);
+  expect(session.engine.problem).toMatch(/Server 0x\w+ is spared, and no other has taken it within 15000 ms/);
 });
 
 test('the state of a token crashes two servers of three', () => {

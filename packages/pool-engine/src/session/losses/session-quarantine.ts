@@ -1,4 +1,4 @@
-import { poolHandleText } from '@rserpool/wire';
+import { idText, poolHandleText } from '@rserpool/wire';
 import type { Timer } from '../../port/host.ts';
 import { backOffMs, withJitterMs } from '../../timer/back-off.ts';
 import type { ElementSearch } from '../search/element-search.ts';
@@ -88,7 +88,7 @@ export class SessionQuarantine {
     const failures = `${this.#work} has failed at ${this.lossCount} servers in a row`;
     if (this.#hold.phase === 'pausing') return `${failures}, so the session pauses`;
     if (this.spared === undefined) return undefined;
-    return `${failures}, so the session stays off server ${this.spared}, and waits ${otherServerTimeoutMs} ms for another one`;
+    return `${failures}, so the session stays off server ${idText(this.spared)}, and waits ${otherServerTimeoutMs} ms for another one`;
   }
 
   /** The work that was lost is done or gone, so the next loss is a first one. */
@@ -112,7 +112,7 @@ export class SessionQuarantine {
   onLoss({ elementId, kind, work }: SessionLoss): void {
     this.#endHold();
     this.#work = work;
-    this.#losses.onLoss(String(elementId));
+    this.#losses.onLoss(idText(elementId));
     // Work that still advances is bounded by the count alone. Otherwise it would end when two of three servers are killed in turn.
     const sparesNobody = kind === 'crash-after-progress' && this.#losses.isSuspect;
     if (sparesNobody) this.#quarantine = new Quarantine(this.#options, this.#losses);
@@ -126,9 +126,11 @@ export class SessionQuarantine {
 
   /** Logs that the work is given up. @returns why, for errors */
   giveUp(): string {
-    const reason = this.isExhausted
-      ? `${this.#failuresText} (maxDeliveryAttempts)`
-      : `${this.#failuresText}. Server ${this.spared} is spared, and no other has taken it within ${otherServerTimeoutMs} ms`;
+    const { spared } = this;
+    const reason =
+      this.isExhausted || spared === undefined
+        ? `${this.#failuresText} (maxDeliveryAttempts)`
+        : `${this.#failuresText}. Server ${idText(spared)} is spared, and no other has taken it within ${otherServerTimeoutMs} ms`;
     this.#warn('session gave up', reason);
     this.startAgain();
     return reason;
