@@ -184,10 +184,16 @@ function drawOtherMethods(
  * A server learns of a queue only from handlers that have waited in it, and cannot take back what it has admitted until then. That
  * backlog grows with the factor, the timeout and the time of a call. An overload lasts long enough to make up for it.
  */
-function drawPhases(draw: Draw, { timeoutMs, factor }: Basics, methods: readonly Method[]): Phase[] {
+function drawPhases(
+  draw: Draw,
+  { timeoutMs, timeoutBy, factor }: Basics,
+  methods: readonly Method[],
+): Phase[] {
   const queuing = methods.filter(({ resource }) => resource !== undefined);
   const slowestMs = Math.max(...queuing.map((method) => method.meanMs * stepsOf(method)));
-  const leastMs = Math.max(2 * Math.max(3, factor) * Math.min(timeoutMs, 10_000), 15 * factor * slowestMs);
+  // A server learns of a signal's time only when the first caller leaves. By then it has admitted work for `factor` timeouts.
+  const timeouts = (timeoutBy === 'signal' ? 8 : 2) * Math.max(3, factor);
+  const leastMs = Math.max(timeouts * Math.min(timeoutMs, 10_000), 15 * factor * slowestMs);
   const overloadMs = Math.ceil(Math.max(leastMs, draw.oneOf(8_000, 30_000, 30_000, 90_000)) / 1_000) * 1_000;
   const episode = [
     ['overload', overloadMs],
