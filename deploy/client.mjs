@@ -4,8 +4,7 @@ import { connect } from 'rserpool/rpc';
 
 process.on('SIGTERM', () => process.exit()); // the first process of a container ignores signals that it does not handle
 
-// A call that kills its server costs two of the three. Other calls that were at both of them fail with it.
-const order = connect('orders', { maxDeliveryAttempts: 2 }).session();
+const order = connect('orders').session();
 for (;;) {
   try {
     console.log('apples:', await order.add({ apples: 1 }));

@@ -3,6 +3,7 @@ import { until } from '@rserpool/testkit/until';
 import type { Call } from 'rserpool/rpc';
 import { connect } from 'rserpool/rpc/browser';
 import { expect, test } from 'vitest';
+import { GatewayMetrics } from '../src/index.ts';
 import { shopOf } from './front-door.ts';
 
 const patient = { timeoutMs: 60_000, silenceTimeoutMs: 60_000 };
@@ -15,7 +16,7 @@ const service = {
   exportAll: (_secret: string, { context }: Call<Host>) => context.crash(),
 };
 
-async function started(maxDeliveryAttempts: number | undefined) {
+async function started(maxDeliveryAttempts: number) {
   const seen = { crashes: 0, warnings: [] as unknown[], beforeCrash: (): unknown => undefined };
   const crash = async (): Promise<never> => {
     await seen.beforeCrash();
@@ -27,18 +28,20 @@ async function started(maxDeliveryAttempts: number | undefined) {
   };
   const shop = await shopOf(service, { context: { crash } as never });
   let { server } = shop;
+  const metrics = new GatewayMetrics([]);
   const url = await shop.startGateway({
+    metrics,
     maxDeliveryAttempts,
     publicPools: ['shop'],
     log(_level, event, fields) {
       if (event === 'servers lost during call') seen.warnings.push(fields);
     },
   });
-  return { url, seen };
+  return { url, seen, metrics };
 }
 
 test.each([
-  [undefined, 5],
+  [1, 1],
   [2, 2],
 ])("a browser's call with the limit %s costs %i servers", async (limit, servers) => {
   const { url, seen } = await started(limit);
@@ -50,7 +53,7 @@ test.each([
 });
 
 test('the count continues when a browser repeats its request', async () => {
-  const { url, seen } = await started(3);
+  const { url, seen } = await started(2);
   const requests: string[] = [];
   let deliveries = 0;
   /** Cuts each response off behind the frame that reports a loss. */
@@ -60,7 +63,7 @@ test('the count continues when a browser repeats its request', async () => {
     const cut = new TransformStream<Uint8Array, Uint8Array>({
       async transform(chunk, output) {
         output.enqueue(chunk);
-        if (!Buffer.from(chunk).includes('"losses"') || requests.length === 3) return;
+        if (!Buffer.from(chunk).includes('"losses"') || requests.length === 2) return;
         await until(() => deliveries === 2 * requests.length);
         output.terminate();
       },
@@ -70,13 +73,13 @@ test('the count continues when a browser repeats its request', async () => {
   // Each request kills one server, and then hangs at the next.
   seen.beforeCrash = () => (++deliveries % 2 === 0 ? new Promise(() => undefined) : undefined);
   const call = connect<typeof service>(`${url}/calls/shop`, { ...patient, fetch: cutting }).exportAll('');
-  await expect(call).rejects.toMatchObject({ code: 'gave-up', serversLost: 3 });
-  expect([seen.crashes, requests.length]).toEqual([3, 3]);
+  await expect(call).rejects.toMatchObject({ code: 'gave-up', serversLost: 2 });
+  expect([seen.crashes, requests.length]).toEqual([2, 2]);
 });
 
 test.each([
   [{ maxDeliveryAttempts: 9 }, 200, 2],
-  [{ losses: { total: 0, recent: 0, carriedMs: 60_000 } }, 200, 2],
+  [{ losses: { total: 0, recent: 0, carriedMs: 59_999 } }, 200, 2],
   [{ losses: { total: 0, recent: -9, carriedMs: 0 } }, 400, 0],
   [{ losses: null }, 400, 0],
 ])('a request with %o cannot raise the limit', async (more, status, crashes) => {
@@ -90,9 +93,12 @@ test.each([
   expect([response.status, seen.crashes]).toEqual([status, crashes]);
 });
 
-test('a plain JSON call gets the number of lost servers', async () => {
-  const { url, seen } = await started(2);
+test('a plain JSON call gets the number of lost servers, and the metrics name its method', async () => {
+  const { url, seen, metrics } = await started(2);
   const response = await fetch(`${url}/pools/shop/exportAll`, { method: 'POST', body: '""' });
   expect([response.status, seen.crashes]).toEqual([502, 2]);
   expect(await response.json()).toMatchObject({ error: { code: 'gave-up', serversLost: 2 } });
+  const samples = [...metrics.registry.texts()].flat().join('');
+  expect(samples).toContain('rserpool_gateway_call_losses_total{pool="shop",method="exportAll"} 2');
+  expect(samples).toContain('rserpool_gateway_calls_given_up_total{pool="shop",method="exportAll"} 1');
 });

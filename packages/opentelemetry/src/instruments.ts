@@ -1,5 +1,5 @@
 import { metrics } from '@opentelemetry/api';
-import type { Attributes, Histogram, MeterProvider, UpDownCounter } from '@opentelemetry/api';
+import type { Attributes, Counter, Histogram, MeterProvider, UpDownCounter } from '@opentelemetry/api';
 
 /** What is measured at one side of the calls. */
 export interface CallInstruments {
@@ -11,6 +11,7 @@ export interface Instruments {
   readonly client: CallInstruments;
   readonly server: CallInstruments;
   readonly failovers: Histogram;
+  readonly losses: Counter;
 }
 
 /** Of the RPC conventions, in seconds. */
@@ -43,6 +44,10 @@ function make(provider: MeterProvider): Instruments {
       'rserpool.client.failover.duration',
       'From when a call lost its server to when the next one got it',
     ),
+    losses: meter.createCounter('rserpool.client.call_losses', {
+      description: 'Servers that crashed, went silent or lost their connection while they had a call',
+      unit: '{server}',
+    }),
   };
 }
 

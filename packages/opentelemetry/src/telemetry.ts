@@ -4,6 +4,9 @@ import type { Call, ClientCall } from 'rserpool/rpc';
 import { currentInstruments, measure, outcomeOf } from './instruments.ts';
 import { redactCredentials } from './redact-credentials.ts';
 
+/** The other reasons for a failover, such as a drain, are no failure of the server. */
+const lossReasons: ReadonlySet<string> = new Set(['lost', 'aborted', 'silent']);
+
 /**
  * The option `around` for both `connect` and `serve`: writes traces and metrics of calls to the application's OpenTelemetry SDK. The names
  * follow https://opentelemetry.io/docs/specs/semconv/rpc/.
@@ -19,7 +22,7 @@ export function telemetry(call: Call | ClientCall, next: () => Promise<unknown>)
 async function makeCall(call: ClientCall, next: () => Promise<unknown>): Promise<unknown> {
   const attributes = attributesOf(call);
   const name = nameOf(call);
-  const { client, failovers } = currentInstruments();
+  const { client, failovers, losses } = currentInstruments();
   const measured = measure(client, attributes);
   const whole = startSpan(`call ${name}`, { attributes });
   const inside = trace.setSpan(context.active(), whole);
@@ -41,6 +44,7 @@ async function makeCall(call: ClientCall, next: () => Promise<unknown>): Promise
   call.on('lost', (reason) => {
     if (part !== undefined) end(part, { type: reason, message: 'this server did not answer' });
     lost = { atMs: performance.now(), attributes: { ...attributes, 'rserpool.reason': reason } };
+    if (lossReasons.has(reason)) losses.add(1, lost.attributes);
     part = startSpan('failover', { attributes: lost.attributes }, inside);
   });
   const ended = (failure?: Failure): void => {

@@ -114,6 +114,7 @@ test('the trace of a call shows the server that was killed, the failover, and th
     'rpc.client.call.duration Orders/add': 2,
     'rpc.server.call.duration Orders/add': 1,
     'rserpool.client.calls_in_flight Orders/add': 0,
+    'rserpool.client.call_losses Orders/add lost': 1,
     'rserpool.client.failover.duration Orders/add lost': 1,
     'rserpool.server.calls_in_flight Orders/add': 0,
   });

@@ -16,6 +16,9 @@ export const callVersion = 6;
 /** A client sends a call with this number after `hello`, and servers ignore it. Only a server of version 1 answers, which shows its version. */
 export const probeId = 0;
 
+/** The number of the call with which a client asks for a sign of life. No other call has it. */
+export const signOfLifeId = Number.MAX_SAFE_INTEGER;
+
 /** No handler has this name. The call only gets a new cookie. */
 export const sealMethod = '';
 

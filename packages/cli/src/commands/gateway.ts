@@ -36,7 +36,7 @@ export const gatewayCommand = defineCommand({
     ),
     maxDeliveryAttempts: integer(
       '<count>',
-      'a call fails when this many servers are lost during it; without it, one call can kill five or more',
+      'a call fails when it has lost this many servers in a row; default: 5',
       { min: 1 },
     ),
     noMemoryBudget: flag('accept requests even when the heap is filling up; a flood can then crash it'),

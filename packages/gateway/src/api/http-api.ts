@@ -9,6 +9,7 @@ import { ApiGuard, type GuardOptions } from './api-guard.ts';
 import { listServers, prometheusTargets, selectServer, serversFor } from './discovery.ts';
 import { HttpCalls } from './http-calls.ts';
 import { jsonLine } from './json.ts';
+import { addLossMetrics } from './loss-metrics.ts';
 
 export type HttpApiOptions = ListenOptions &
   GuardOptions &
@@ -38,6 +39,7 @@ export async function startHttpApi(
   // A gateway that does not tell its callers apart trusts them all like clients of the library.
   const isSidecar = !callers.areKnown && publicPools.length === 0 && callToken === undefined;
   const calls = new HttpCalls(options.calling, memoryBudget, options.maxDeliveryAttempts);
+  addLossMetrics(options.metrics.registry, calls.clients);
   const serve = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     response.setHeader('Content-Type', 'application/json');
     response.setHeader('Cache-Control', 'no-store');

@@ -37,6 +37,11 @@ export class HttpCalls {
     this.#pages = new PageRelay({ memoryBudget });
   }
 
+  /** By the name of their pool. Each is made at its first call. */
+  get clients(): ReadonlyMap<string, CallingPool> {
+    return this.#clients;
+  }
+
   /** @throws ApiError, CallError */
   async serve(call: PostedCall, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { name, user } = call.pool;

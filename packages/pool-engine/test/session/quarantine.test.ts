@@ -37,7 +37,7 @@ function workIn(servers: number[]) {
     clock.runFor(durationMs);
     return events.splice(0);
   };
-  return { pool, losses, quarantine, lose, hold, eventsAfter };
+  return { clock, pool, losses, quarantine, lose, hold, eventsAfter };
 }
 
 test('a first loss costs no lookup', () => {
@@ -148,4 +148,14 @@ test('a minute of service ends the quarantine, and earlier losses no longer rank
   for (const lostId of [3, 4, 5]) lose(lostId, [6, 9]);
   hold();
   expect(eventsAfter(2_100)).toEqual(['spares 6']);
+});
+
+test('the fourth pause mirrors the third', () => {
+  const { clock, quarantine, lose } = workIn([1, 2, 3, 4, 5]);
+  const [, , thirdMs = 0, fourthMs = 0] = [1, 2, 3, 4].map((lostId) => {
+    const lostAtMs = clock.nowMs;
+    lose(lostId, [5]);
+    return quarantine.pauseEndsAtMs - lostAtMs;
+  });
+  expect((thirdMs - 1_000) / 3_000 + (fourthMs - 2_000) / 6_000).toBeCloseTo(1);
 });

@@ -1,11 +1,11 @@
 import type { CallObserver, CallOrder } from './call-order.ts';
 import { CallSession } from './call-session.ts';
 import type { CallClientOptions } from './client-options.ts';
-import type { ClientParts, Searcher } from './client-parts.ts';
+import type { ClientParts, ServerWaiter } from './client-parts.ts';
 import { JournalShelf } from './held-journal.ts';
 import type { SavedSession } from './held-state.ts';
 import { KeyRenewal } from './key-renewal.ts';
-import { LossWarnings } from './loss-warnings.ts';
+import { LossReports } from './loss-reports.ts';
 import { MethodSurvey } from './method-survey.ts';
 import type { PendingCall } from './pending-call.ts';
 import { RetryBudget } from './retry-budget.ts';
@@ -21,8 +21,8 @@ export class CallClient implements ClientParts {
   readonly renewal: KeyRenewal;
   readonly survey: MethodSurvey;
   readonly shelf = new JournalShelf();
-  readonly lossWarnings: LossWarnings;
-  readonly #searching = new Set<Searcher>();
+  readonly lossReports: LossReports;
+  readonly #searching = new Set<ServerWaiter>();
   #lastId = 0;
   #isClosed = false;
 
@@ -43,7 +43,7 @@ export class CallClient implements ClientParts {
       // A rolling restart must not overtake the renewal of cookies.
       letsServersGo: () => !this.renewal.isBusy,
     });
-    this.lossWarnings = new LossWarnings(options);
+    this.lossReports = new LossReports(options);
     this.choice = new ServerChoice(options, this.links);
     this.renewal = new KeyRenewal(options, this.links);
     this.survey = new MethodSurvey(options, this.links);
@@ -54,7 +54,7 @@ export class CallClient implements ClientParts {
   }
 
   /** Sessions with calls and without a server. */
-  get searching(): ReadonlySet<Searcher> {
+  get searching(): ReadonlySet<ServerWaiter> {
     return this.#searching;
   }
 
@@ -80,7 +80,7 @@ export class CallClient implements ClientParts {
     return ++this.#lastId;
   }
 
-  setSearching(session: Searcher, isSearching: boolean): void {
+  setSearching(session: ServerWaiter, isSearching: boolean): void {
     if (isSearching) this.#searching.add(session);
     else this.#searching.delete(session);
   }

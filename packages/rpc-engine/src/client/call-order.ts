@@ -90,7 +90,7 @@ export interface CallObserver {
   onCommit?(): void;
   /** The call has steps, and its journal has begun or grown. If this cancels the call, no further step starts. */
   onJournal?(opens?: 'new' | 'held'): void;
-  /** The server begins or ends a wait during which the default timeout must not fire. */
+  /** The server or the quarantine begins or ends a wait during which the default timeout must not fire. */
   onTimeoutHold?(isHeld: boolean): void;
   /** A step waits until the page confirms the journal so far. @param isIdle a new run would repeat no step or source */
   onAwaitsPage?(isIdle: boolean): void;

@@ -3,7 +3,7 @@ import type { PendingCall } from './pending-call.ts';
 /** Calls that a session has on the way. More could fill the connection that it shares with others. */
 const maxSentBytes = 524_288;
 
-/** The calls of a session that have not ended, oldest first. Those at the server come before those that are `queued`. */
+/** The calls of a session that have not ended, oldest first, unless one has overtaken a stream in quarantine. Those at the server come before those that are `queued`. */
 export class CallQueue {
   readonly #calls: PendingCall[] = [];
   #sent = 0;
@@ -17,6 +17,11 @@ export class CallQueue {
   /** A copy. */
   get sent(): PendingCall[] {
     return this.#calls.slice(0, this.#sent);
+  }
+
+  /** A copy. */
+  get queued(): PendingCall[] {
+    return this.#calls.slice(this.#sent);
   }
 
   get lastSent(): PendingCall | undefined {
@@ -60,6 +65,12 @@ export class CallQueue {
 
   add(call: PendingCall): void {
     this.#calls.push(call);
+  }
+
+  /** A queued call overtakes those before it. */
+  makeNext(call: PendingCall): void {
+    this.#calls.splice(this.#calls.indexOf(call), 1);
+    this.#calls.splice(this.#sent, 0, call);
   }
 
   /** `next` has gone to the server. */

@@ -16,6 +16,7 @@ import type { CallOwner } from './pending-call.ts';
 import type { ServerLink } from './server-link.ts';
 import { suspicious } from './server-links.ts';
 import { ServerSearch } from './server-search.ts';
+import { SessionQuarantine } from './session-quarantine.ts';
 import { keysOfToken } from './token-keys.ts';
 import type { TokenKeys } from './token-keys.ts';
 
@@ -23,6 +24,7 @@ import type { TokenKeys } from './token-keys.ts';
 const maxHeldSessions = 2_000;
 /** So many calls after a session was saved or continued bring a new token along, and so long it counts as new. `save` then sends nothing. */
 const tokenAlong = { calls: 8, forMs: 100 };
+const nobody: readonly number[] = [];
 
 /**
  * The client's state machine of a session, or of a single call without one.
@@ -54,6 +56,8 @@ export class CallSession implements CallOwner {
   #home: ServerLink | undefined;
   /** Lasts from the first selection until a server answers a call. */
   #search: ServerSearch | undefined;
+  /** Undefined until one of its calls is a suspect. */
+  #quarantine: SessionQuarantine | undefined;
 
   /** Some are at the server only in the phase `open`. */
   readonly #calls = new CallQueue();
@@ -109,8 +113,18 @@ export class CallSession implements CallOwner {
     return this.#home;
   }
 
+  get spared(): readonly number[] {
+    return this.#quarantine?.spared ?? nobody;
+  }
+
+  /** For how long, in all, its calls have waited for the quarantine of one of them. */
+  get heldMs(): number {
+    return this.#quarantine?.heldMs ?? 0;
+  }
+
   /** What its calls wait for, unless that is a registrar or a connection. */
   get obstacle(): string | undefined {
+    if (this.#quarantine?.obstacle !== undefined) return this.#quarantine.obstacle;
     if (this.#link?.isReady === true) return noAnswerText(this.#link);
     return this.#search?.obstacle;
   }
@@ -124,9 +138,10 @@ export class CallSession implements CallOwner {
     const call = new PendingCall(this.client.nextId(), this, order, observer, repeats);
     call.journal ??= this.client.shelf.copyFor(order);
     this.#calls.add(call);
+    this.#quarantine?.onAdded(call);
     this.#wasIdle = false;
     if (this.#phase === 'closed' || this.client.isClosed) call.fail(callFailures.closed);
-    else if (call.hasNoAttemptsLeft) call.fail(callFailures.gaveUp);
+    else if (call.attemptsLeft <= 0) call.giveUp();
     else this.pump(call);
     return call;
   }
@@ -181,6 +196,7 @@ export class CallSession implements CallOwner {
     if (call.phase === 'ended') return;
     if (call === this.#calls.all[0]) this.#search?.forgetRefusal();
     this.#calls.remove(call);
+    this.#quarantine?.onLeaving(call);
     if (!call.mustNotFinish) this.shelve(call);
     else if (call.journal !== undefined) this.client.shelf.resize(call.order, call.journal);
     call.observer.onEnd(outcome);
@@ -229,12 +245,8 @@ export class CallSession implements CallOwner {
 
   onLinkLost(reason: FailoverReason): void {
     const link = this.#link;
-    if (link !== undefined && suspicious.has(reason)) {
-      // With a state, the calls behind the first one had not begun, unless its answer was lost with the server.
-      const { sent } = this.#calls;
-      const suspect = sent.find(({ hasProgressed }) => !hasProgressed);
-      for (const call of sent) call.onServerFailed(link, call === suspect);
-    }
+    if (link !== undefined && suspicious.has(reason))
+      for (const call of this.#calls.sent) call.onServerFailed(link);
     this.#leave(reason, ({ phase }) => phase === 'streaming' || reason !== 'rejected');
   }
 
@@ -250,6 +262,8 @@ export class CallSession implements CallOwner {
 
   /** @returns false if there is no unsent call, or if it has to wait */
   #advanceNext(current: PendingCall | undefined): boolean {
+    if (this.#calls.next?.suspicion !== undefined)
+      (this.#quarantine ??= new SessionQuarantine(this.client, this, this.#calls)).reorder();
     const call = this.#calls.next;
     if (call === undefined) return false;
     if (call === current) return this.#advance(call);
@@ -265,6 +279,7 @@ export class CallSession implements CallOwner {
     if (before?.isSave === true || before?.method === 'save' || this.#calls.isFull) return false;
     // A call with steps that is about to end would keep this one from changing the state.
     if (this.#state.journal && this.#calls.endsSteps) return false;
+    if (this.#waitsForProbation(call) || this.#quarantine?.admits(call) === false) return false;
     if (this.#mayMeanOurSave(call) && this.#home?.welcome !== undefined) {
       if (survey.delays(this, 'save')) return false;
       call.becomeSave();
@@ -276,18 +291,29 @@ export class CallSession implements CallOwner {
       options.host.nowMs() - (this.#freshAtMs ?? -Infinity) < tokenAlong.forMs;
     if (hasToken) this.#saved(call);
     else if (link === undefined) return this.#findServer(call);
+    else if (link.element.elementId === call.spared) this.#leaveSpared();
     else if (link.record.mayBeFailing && this.#flee(call, link)) return true;
-    else if (!link.hasRoomFor(this) || this.#waitsForProbation(call)) return false;
+    else if (!link.hasRoomFor(this) || !this.#hasOutlivedLoss(link, call)) return false;
     else if (call.method !== sealMethod && link.welcome?.methods.includes(call.method) === false)
       return this.#seekMethod(call, link);
     else return this.#send(call, link);
     return true;
   }
 
-  /** Calls on probation go one at a time, so that those behind the culprit survive it. */
+  /** Calls that have lost a server go one at a time, so that those behind the culprit do not share its further losses. */
   #waitsForProbation(call: PendingCall): boolean {
-    const isOnProbation = call.isOnProbation || this.#calls.lastSent?.isOnProbation === true;
+    const isOnProbation = call.losses > 0 || (this.#calls.lastSent?.losses ?? 0) > 0;
     return isOnProbation && this.#calls.awaitsAnswer;
+  }
+
+  #hasOutlivedLoss(link: ServerLink, { lostAtMs }: PendingCall): boolean {
+    return lostAtMs === undefined || link.isAliveSince(lostAtMs, this);
+  }
+
+  /** Whatever has brought the session to the spared server, its suspect is not sent there. The search keeps it from going home again. */
+  #leaveSpared(): void {
+    this.#search ??= new ServerSearch(this.client, this);
+    this.#takeCallsBack();
   }
 
   /** @returns false if that takes time */
@@ -307,7 +333,7 @@ export class CallSession implements CallOwner {
     const { survey } = this.client;
     const methods = [call, ...this.#calls.sent].map(({ method }) => method);
     const refusing = this.#search?.refusing ?? [];
-    const able = survey.linkWith(methods, refusing);
+    const able = survey.linkWith(methods, [...refusing, ...this.spared]);
     if (able === undefined && refusing.length > 0) {
       this.#leave('rejected', () => true, undefined, 'now'); // the search goes on, or ends with their refusal
       return true;
@@ -339,6 +365,7 @@ export class CallSession implements CallOwner {
     const isSeal = call.method === sealMethod;
     const needsKey = keys !== undefined && !isSeal && call.key === undefined;
     if (needsKey && keys.history !== undefined && this.#calls.movesHistory) return false;
+    this.#quarantine?.onLeaving(call);
     if (this.#phase === 'attached') this.#open(link);
     call.observer.onAttempt?.({ attempt: call.attempts + 1, element: link.element });
     if (this.#calls.next !== call || this.#link !== link) return true; // an observer has ended it
@@ -404,12 +431,16 @@ export class CallSession implements CallOwner {
 
   /** Forgets what its server has done since the last cookie. */
   #startOver(): void {
-    const sent = this.#calls.unsend();
-    this.#detach('now');
     this.#isPumping = true;
-    for (const call of sent) call.onLost('requested');
+    this.#takeCallsBack();
     this.#isPumping = false;
     this.pump();
+  }
+
+  #takeCallsBack(): void {
+    const sent = this.#calls.unsend();
+    this.#detach('now');
+    for (const call of sent) call.onLost('requested');
   }
 
   #onFailure(call: PendingCall, { value }: Received<Answer>, isRead: boolean): void {

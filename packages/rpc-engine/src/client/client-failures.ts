@@ -1,10 +1,8 @@
 // The failures of a call that the client decides on, without an answer from a server.
+import { otherServerTimeoutMs } from '@rserpool/pool-engine/internal';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { maxKeptUploadBytes } from './upload-sender.ts';
-
-/** Without `maxDeliveryAttempts`, a call is given up when this many servers in a row have failed with it as their suspect. */
-export const maxLosses = 5;
 
 const messages = {
   [callFailures.withdrawn]: 'the call was aborted before it finished',
@@ -18,4 +16,9 @@ export type ClientFailureCode = keyof typeof messages;
 
 export function clientFailure(code: ClientFailureCode, method: string): CallFailure {
   return { code, message: `${method}: ${messages[code]}` };
+}
+
+export function noOtherServer(method: string): CallFailure {
+  const message = `${method}: the call may be killing its servers, so it is kept off one that has survived, and no other has taken it within ${otherServerTimeoutMs} ms. Check the logs of the lost servers, and that they are restarted.`;
+  return { code: callFailures.gaveUp, message };
 }

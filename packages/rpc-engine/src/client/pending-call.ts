@@ -1,7 +1,6 @@
 import type { FailoverReason } from '@rserpool/pool-engine';
-import { ServerLosses } from '@rserpool/pool-engine/internal';
+import { defaultMaxDeliveryAttempts } from '@rserpool/pool-engine/internal';
 import type { LossCounts } from '@rserpool/pool-engine/internal';
-import { serverName } from '@rserpool/wire';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { renewalOf, sealMethod, streamWindow } from '../call-messages.ts';
@@ -9,8 +8,9 @@ import type { Answer, CallHead, CallStatus, Departure, Received } from '../call-
 import { ItemChecksum, checksumAlgorithmOf } from '../item-checksum.ts';
 import type { ChecksumAlgorithm } from '../item-checksum.ts';
 import type { EncodedValue } from '../values.ts';
+import { CallLosses } from './call-losses.ts';
 import type { CallObserver, CallOrder, CallOutcome, CallPosition, PageOrder } from './call-order.ts';
-import { clientFailure, maxLosses } from './client-failures.ts';
+import { clientFailure } from './client-failures.ts';
 import type { ClientFailureCode } from './client-failures.ts';
 import type { ClientParts } from './client-parts.ts';
 import { HeldJournal } from './held-journal.ts';
@@ -22,10 +22,11 @@ import { UploadSender } from './upload-sender.ts';
 const callBytes = 512;
 
 const noStatus: CallStatus = { holdsTimeout: false };
+const quarantineStatus: CallStatus = { holdsTimeout: true };
 
 /** What a call needs of its session. */
 export interface CallOwner extends LinkedSession {
-  readonly client: Pick<ClientParts, 'options' | 'lossWarnings'>;
+  readonly client: Pick<ClientParts, 'options' | 'lossReports'>;
   /** Ends one of its calls, unless that has ended. */
   end(call: PendingCall, outcome: CallOutcome): void;
   /** The call is a stream, which takes no room from calls. */
@@ -74,12 +75,15 @@ export class PendingCall {
 
   /** Servers that got it, without those that have said that they did not do it. */
   #attempts = 0;
-  /** Servers in a row that were lost while it was a suspect. It counts only without `maxDeliveryAttempts`. */
-  #suspectedLosses = 0;
-  /** Undefined until a server is lost, or a hook retries the call. */
-  #serverLosses: ServerLosses | undefined;
+  /** Undefined until a server is lost, a stream moves, or a hook retries the call. */
+  #serverLosses: CallLosses | undefined;
   /** Up to this time, `#serverLosses` knows how long the call was carried. */
   #carriedUntilMs = 0;
+  /** Defined while its session's quarantine holds its default timeout. */
+  #heldSinceMs: number | undefined;
+  #heldMs = 0;
+  /** A server has begun it as a stream. */
+  #isStream = false;
   /** Items, and segments of the journal or checkpoints, from the present server. */
   #itemsHere = 0;
   #recordsHere = 0;
@@ -128,7 +132,7 @@ export class PendingCall {
     // An overlapping try that is still queued will be sent too. Only one may be the first attempt, or a `once` method would run twice.
     this.#attempts = repeats.#attempts + Number(repeats.#phase === 'queued');
     if (order.countsEarlierTry === true) this.#attempts++;
-    this.#serverLosses = repeats.#serverLosses ??= new ServerLosses();
+    this.#serverLosses = repeats.#serverLosses ??= new CallLosses(session.client);
     this.#items = repeats.#items;
     this.#resume = repeats.#resume;
     this.#taken = repeats.#taken;
@@ -178,34 +182,52 @@ export class PendingCall {
     return this.#attempts;
   }
 
+  /** The servers that it has lost in a row. */
   get losses(): number {
-    return this.#maxDeliveryAttempts === undefined ? this.#suspectedLosses : (this.lossCounts?.recent ?? 0);
+    return this.lossCounts?.recent ?? 0;
   }
 
+  /** Undefined until a server is lost. */
   get lossCounts(): LossCounts | undefined {
     this.#countCarriedTime();
-    return this.#serverLosses;
+    const counts = this.#serverLosses?.counts;
+    return counts?.total === 0 ? undefined : counts;
   }
 
-  /** It has lost a server, and `maxDeliveryAttempts` applies. The next loss must be known to be its own, or else not count against it. */
-  get isOnProbation(): boolean {
-    return this.#maxDeliveryAttempts !== undefined && this.losses > 0;
+  get lostAtMs(): number | undefined {
+    return this.#serverLosses?.lostAtMs;
+  }
+
+  /** Defined while it may be what kills its servers. */
+  get suspicion(): CallLosses | undefined {
+    return this.#serverLosses?.counts.isSuspect === true ? this.#serverLosses : undefined;
+  }
+
+  /** The server that it must stay off. */
+  get spared(): number | undefined {
+    return this.#serverLosses?.quarantine.spared;
+  }
+
+  /** It is a stream in quarantine that has neither steps nor changes of the state, which later calls would have to follow. */
+  get mayBeOvertaken(): boolean {
+    const isIndependent = this.#paced !== 'changed' && this.journal === undefined;
+    return this.suspicion !== undefined && this.#isStream && isIndependent;
   }
 
   /** How many more servers the call may cost, with all of its tries. */
   get attemptsLeft(): number {
-    return (this.#maxDeliveryAttempts ?? Infinity) - this.losses;
+    return this.#serverLosses?.failure === undefined ? this.#maxDeliveryAttempts - this.losses : 0;
   }
 
-  get hasNoAttemptsLeft(): boolean {
-    return this.losses >= (this.#maxDeliveryAttempts ?? maxLosses);
+  get heldMs(): number {
+    return this.#heldMs;
   }
 
   get weightBytes(): number {
     return this.#weightBytes;
   }
 
-  /** It has got on at the present server, so it is not what kills servers. One segment may be at its very start. */
+  /** It has got on at the present server. One segment may be at its very start. */
   get hasProgressed(): boolean {
     return this.#itemsHere > 0 || this.#recordsHere > 1;
   }
@@ -221,7 +243,7 @@ export class PendingCall {
     return this.#paced;
   }
 
-  /** What the present server has last said that the call is waiting for. */
+  /** What the call is waiting for: as its present server has last said, or for the quarantine. */
   get status(): CallStatus {
     return this.#status;
   }
@@ -361,6 +383,8 @@ export class PendingCall {
 
   /** Its server's answers no longer count. */
   detach(phase: 'queued' | 'ended'): void {
+    // The minute of a stream adds up over drains.
+    if (phase === 'queued' && this.#isMeantToLast) this.#serverLosses ??= new CallLosses(this.session.client);
     this.#countCarriedTime();
     this.#link?.forgetCall(this.id);
     this.#link = this.#segmentsSent = undefined;
@@ -384,7 +408,7 @@ export class PendingCall {
     if (opens === 'held') this.#segmentsSent = 0;
     if (encoded !== undefined) {
       if (!journal.add(encoded)) this.#link?.abort('misbehaved');
-      else if (++this.#recordsHere > 1) this.#suspectedLosses = 0;
+      else this.#recordsHere++;
     }
     if ((encoded ?? opens) !== undefined) this.observer.onJournal?.(opens);
     this.#sendSegments();
@@ -410,9 +434,9 @@ export class PendingCall {
     }
     const wasStreaming = this.#phase === 'streaming';
     this.#phase = 'streaming';
+    this.#isStream = true;
     if (head.type === 'item' && !this.#isCancelled) {
       this.#itemsHere++;
-      this.#suspectedLosses = 0;
       this.#paced = head.paced;
       (this.#items ??= new ItemChecksum(this.#algorithm)).add(encoded);
       this.observer.onItem?.(value);
@@ -421,15 +445,34 @@ export class PendingCall {
     if (!wasStreaming) this.session.exempt(this);
   }
 
-  /** Its server has failed, perhaps through this call. @param isSuspect it is the oldest call of its session without progress there */
-  onServerFailed(link: ServerLink, isSuspect: boolean): void {
+  /** Its server has failed, perhaps through this call. */
+  onServerFailed(link: ServerLink): void {
+    const losses = (this.#serverLosses ??= new CallLosses(this.session.client));
     this.#countCarriedTime();
-    const losses = (this.#serverLosses ??= new ServerLosses());
     this.#carriedUntilMs = link.heardAtMs;
-    if (isSuspect) this.#suspectedLosses++;
-    losses.onLoss(serverName(link.element.elementId, link.welcome?.hostName));
-    if (losses.deservesWarning(this.#maxDeliveryAttempts ?? Infinity))
-      this.session.client.lossWarnings.warn(link, this.method || 'save', losses);
+    losses.onLoss(link, this.method || 'save', this.#maxDeliveryAttempts);
+  }
+
+  giveUp(failure = this.#serverLosses?.failure ?? clientFailure(callFailures.gaveUp, this.order.method)): void {
+    this.#serverLosses?.onGivenUp(this.method || 'save', failure);
+    this.fail(failure);
+  }
+
+  /** The queued call waits for the quarantine, which does not count against a default timeout. */
+  holdTimeout(): void {
+    this.#heldSinceMs ??= this.session.client.options.host.nowMs();
+    this.#onStatus(quarantineStatus);
+  }
+
+  releaseTimeout(): void {
+    if (this.#heldSinceMs === undefined) return;
+    const heldMs = this.session.client.options.host.nowMs() - this.#heldSinceMs;
+    this.#heldSinceMs = undefined;
+    if (this.order.isDeadlineExplicit !== true) {
+      this.#heldMs += heldMs;
+      this.#deadlineMs += heldMs;
+    }
+    this.#onStatus(noStatus);
   }
 
   /** The last server that got it says that nothing has come of it there. */
@@ -441,7 +484,7 @@ export class PendingCall {
   onLost(reason: FailoverReason): void {
     this.observer.onLost?.(reason);
     if (this.#isCancelled && !this.#endsAtDeparture) this.fail(callFailures.withdrawn);
-    else if (this.hasNoAttemptsLeft) this.fail(callFailures.gaveUp);
+    else if (this.attemptsLeft <= 0) this.giveUp();
     else if (this.#upload?.rewind() === false) this.fail(callFailures.uploadLost);
   }
 
@@ -452,16 +495,23 @@ export class PendingCall {
     this.session.end(this, { failure, done: failure.done === 'yes' || isUnknown, isRead });
   }
 
-  get #maxDeliveryAttempts(): number | undefined {
-    return this.order.maxDeliveryAttempts ?? this.session.client.options.maxDeliveryAttempts;
+  get #maxDeliveryAttempts(): number {
+    const { options } = this.session.client;
+    return this.order.maxDeliveryAttempts ?? options.maxDeliveryAttempts ?? defaultMaxDeliveryAttempts;
   }
 
-  /** Only a stream, or a call with steps, is meant to last. The time for which a server was silent does not count. */
+  /** It is a stream, or has recorded steps at the present server. */
+  get #isMeantToLast(): boolean {
+    return this.#phase === 'streaming' || this.hasProgressed;
+  }
+
+  /** The time for which a server was silent does not count. */
   #countCarriedTime(): void {
-    if (this.#serverLosses === undefined || this.#link === undefined) return;
-    if (this.#phase !== 'streaming' && !this.hasProgressed) return;
+    if (this.#serverLosses === undefined || this.#link === undefined || !this.#isMeantToLast) return;
     const { heardAtMs } = this.#link;
-    this.#serverLosses.onCarried(Math.max(0, heardAtMs - Math.max(this.sentAtMs, this.#carriedUntilMs)));
+    this.#serverLosses.counts.onCarried(
+      Math.max(0, heardAtMs - Math.max(this.sentAtMs, this.#carriedUntilMs)),
+    );
     this.#carriedUntilMs = heardAtMs;
   }
 
@@ -493,7 +543,7 @@ export class PendingCall {
   #continueFor({ position, losses, journal, hasLeft }: PageOrder): void {
     const { attempts, items, checksum, resume } = position;
     this.journal = journal && new HeldJournal(journal);
-    this.#serverLosses = losses && new ServerLosses(losses);
+    this.#serverLosses = losses && new CallLosses(this.session.client, losses);
     this.#segmentsAtPage = journal?.length ?? 0;
     this.#isCancelled = hasLeft;
     this.#departure = hasLeft ? { items } : undefined;
@@ -507,7 +557,6 @@ export class PendingCall {
   #onCheckpoint(): void {
     this.#recordsHere++;
     this.#paced &&= 'unchanged';
-    if (this.hasProgressed) this.#suspectedLosses = 0;
   }
 
   #sendParts(): void {

@@ -14,7 +14,7 @@ import { BusyMap, bulkBytes, failureOfConnection, failureToConnect } from '@rser
 import type { BusyValues, ElementFailure } from '@rserpool/pool-engine/internal';
 import { BulkReader, sendBulk, travelsAsBulk } from '../bulk-messages.ts';
 import { failureOf, upgradeAdvice } from '../call-failures.ts';
-import { callMessage, callVersion, probeId, readReply, sealMethod } from '../call-messages.ts';
+import { callMessage, callVersion, probeId, readReply, sealMethod, signOfLifeId } from '../call-messages.ts';
 import type { Answer, Away, CallHead, CallReply, CallRequest, Received, Welcome } from '../call-messages.ts';
 import { shortMessage } from '../short-heads.ts';
 import type { EncodedValue } from '../values.ts';
@@ -23,6 +23,7 @@ import type { CallClientOptions } from './client-options.ts';
 import { LinkControl } from './link-control.ts';
 import type { WaitEnd } from './method-latency.ts';
 import { ServerRecord, countsAgainstServer } from './server-record.ts';
+import { SignOfLife, signOfLifeRequest } from './sign-of-life.ts';
 import type { KeyOrder } from './token-keys.ts';
 
 const longestWorkingMs = 60_000;
@@ -69,6 +70,8 @@ export interface LinkedCall {
   readonly losses: number;
   readonly session: LinkedSession;
   readonly order: CallOrder;
+  /** By how much the quarantine has put off the deadline of its order. */
+  readonly heldMs: number;
   readonly isCancelled: boolean;
   /** It has had an item, or several segments of a journal, from this server. */
   readonly hasProgressed: boolean;
@@ -109,6 +112,7 @@ export class ServerLink implements AssociationHandler {
   readonly #owner: LinkOwner;
   readonly #association: Association;
   readonly #control: LinkControl;
+  readonly #signOfLife = new SignOfLife();
   readonly #replies = new BulkReader(readReply);
   #phase: 'connecting' | 'greeting' | 'ready' | 'over' = 'connecting';
   #welcome: Welcome | undefined;
@@ -206,7 +210,11 @@ export class ServerLink implements AssociationHandler {
 
   /** The next call may find out that the server was killed. Not so if it might be one that must not run twice, which would fail then. */
   get #isIdle(): boolean {
-    return this.isReady && this.#calls.size === 0 && this.#welcome?.hasOnce !== true;
+    return this.isReady && !this.#awaitsAnswers && this.#welcome?.hasOnce !== true;
+  }
+
+  get #awaitsAnswers(): boolean {
+    return this.#calls.size > 0 || this.#signOfLife.isAwaited;
   }
 
   get connection(): Pick<Association, 'peerSilenceMs'> {
@@ -225,6 +233,18 @@ export class ServerLink implements AssociationHandler {
   hasRoomFor(sender: Sender): boolean {
     if (this.isReady && !this.#isCongested) return true;
     this.#blocked.add(sender);
+    return false;
+  }
+
+  /** Whether the ready server is known to have been running at that time. If not, it is asked, and the sender is told of its answer. */
+  isAliveSince(timeMs: number, sender: Sender): boolean {
+    if (this.#signOfLife.isSince(timeMs)) return true;
+    this.#signOfLife.addWaiter(sender);
+    if (this.#signOfLife.isAwaited) return false;
+    const nowMs = this.#options.host.nowMs();
+    this.send(signOfLifeRequest);
+    this.#expectAnswer(nowMs);
+    this.#signOfLife.onAsked(nowMs);
     return false;
   }
 
@@ -251,16 +271,14 @@ export class ServerLink implements AssociationHandler {
 
   /** @throws TransportError message-size */
   sendCall(head: CallHead, input: EncodedValue, call: LinkedCall, nowMs: number): void {
-    const { host, silenceTimeoutMs } = this.#options;
     this.send(head, input);
-    if (this.#calls.size === 0) this.#heardAtMs = nowMs;
+    this.#expectAnswer(nowMs);
     call.sentAtMs = nowMs;
     call.isAwaited = true;
-    this.record.onSent(call.order.method, call.order.deadlineMs ?? Infinity, nowMs);
+    this.record.onSent(call.order.method, (call.order.deadlineMs ?? Infinity) + call.heldMs, nowMs);
     call.openCallsAtSend = this.record.awaitedCalls;
     this.#calls.set(head.id, call);
-    if (this.#timer === undefined) this.#watch(silenceTimeoutMs);
-    this.#idleTimer ??= host.setTimer(idleMs, () => this.#releaseIdle());
+    this.#idleTimer ??= this.#options.host.setTimer(idleMs, () => this.#releaseIdle());
   }
 
   /** Answers to this call are ignored from now on. */
@@ -294,6 +312,7 @@ export class ServerLink implements AssociationHandler {
     this.#heardAtMs = host.nowMs();
     this.#timer?.cancel();
     this.#watch(silenceTimeoutMs);
+    this.#signOfLife.onAsked(this.#heardAtMs); // the welcome is the first one
     this.#control.namePool(this.#owner.isRecommended(this.element.elementId));
     this.send({
       type: 'hello',
@@ -351,6 +370,7 @@ export class ServerLink implements AssociationHandler {
 
   #greeted(welcome: Welcome): void {
     if (welcome.version < callVersion) return this.#leaveOutdated(welcome.version);
+    if (this.#phase === 'greeting') this.#signOfLife.onAnswer();
     this.#phase = 'ready';
     this.#welcome = welcome;
     this.record.onWelcome(welcome.methods);
@@ -369,7 +389,8 @@ export class ServerLink implements AssociationHandler {
     const { head, cookie } = reply;
     if (head.type === 'away' && head.reason === 'overloaded')
       this.record.onFailure('refusal', 0, this.#heardAtMs);
-    if ('state' in head) this.#onAnswer(reply as Received<Answer>);
+    if ('id' in head && head.id === signOfLifeId) this.#signOfLife.onAnswer();
+    else if ('state' in head) this.#onAnswer(reply as Received<Answer>);
     else if (head.type === 'cookie' && cookie !== undefined)
       this.#sessions.get(head.session)?.onCookie(cookie);
     else if (head.type === 'away') this.#sessions.get(head.id)?.onAway(head);
@@ -397,7 +418,7 @@ export class ServerLink implements AssociationHandler {
     if (call === undefined) return;
     const nowMs = this.#options.host.nowMs();
     const tookMs = nowMs - call.sentAtMs;
-    const isAtDeadline = nowMs + tookMs / 10 >= (call.order.deadlineMs ?? Infinity);
+    const isAtDeadline = nowMs + tookMs / 10 >= (call.order.deadlineMs ?? Infinity) + call.heldMs;
     const isFailure = call.isAwaited ? hasTimedOut || isAtDeadline : hasTimedOut && !call.hasProgressed;
     this.#endWait(call, 'cancelled', nowMs);
     if (isFailure) this.record.onFailure('timeout', tookMs, nowMs);
@@ -412,13 +433,19 @@ export class ServerLink implements AssociationHandler {
     return tookMs;
   }
 
+  /** To be called before the request counts as awaited. */
+  #expectAnswer(nowMs: number): void {
+    if (!this.#awaitsAnswers) this.#heardAtMs = nowMs;
+    if (this.#timer === undefined) this.#watch(this.#options.silenceTimeoutMs);
+  }
+
   /** The timer outlives single calls: to start one for each would cost more. */
   #watch(delayMs: number): void {
     const { host, silenceTimeoutMs } = this.#options;
     if (delayMs === Infinity) return;
     this.#timer = host.setTimer(delayMs, () => {
       this.#timer = undefined;
-      if (this.isReady && this.#calls.size === 0) return;
+      if (this.isReady && !this.#awaitsAnswers) return;
       // A call that has cost a server may simply block for long, so the next server gets more time.
       let losses = 0;
       for (const call of this.#calls.values()) losses = Math.max(losses, call.losses);

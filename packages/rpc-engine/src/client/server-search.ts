@@ -206,14 +206,16 @@ export class ServerSearch {
 
   #excluded(avoidsDoubtful: boolean): ReadonlySet<number> {
     const { links, retries } = this.#client;
+    const { spared } = this.#session;
+    const barred = spared.length === 0 ? this.#tried : [...this.#tried, ...spared];
     const skipsOverdue = avoidsDoubtful && this.#followsFailure;
     // The last retries go to servers that may have room.
     const skipsFull = this.#isOverloaded && retries.isLow;
-    if (!skipsOverdue && !skipsFull) return links.excluded(this.#tried, avoidsDoubtful);
+    if (!skipsOverdue && !skipsFull) return links.excluded(barred, avoidsDoubtful);
     const skipped = [...links.usable].flatMap(([elementId, { isOverdue, record }]) =>
       (skipsOverdue && isOverdue) || (skipsFull && record.isFull) ? elementId : [],
     );
-    return links.excluded([...this.#tried, ...skipped], avoidsDoubtful);
+    return links.excluded([...barred, ...skipped], avoidsDoubtful);
   }
 
   /** @returns undefined if the selection has ended already */
@@ -256,7 +258,8 @@ export class ServerSearch {
   #propose(proposed: ServerLink, exclude: ReadonlySet<number>): void {
     const { choice } = this.#client;
     const { home } = this.#session;
-    const giver = this.#lastReason === 'closed' && home?.leftFor === undefined ? home : undefined;
+    const isHandover = this.#lastReason === 'closed' && home !== undefined && home.leftFor === undefined;
+    const giver = isHandover && !this.#session.spared.includes(home.element.elementId) ? home : undefined;
     const link = choice.choose(proposed, this.#method, exclude, giver);
     if (!link.isReady) this.#scheduleReview(link, exclude);
     this.#session.onFound(link);

@@ -49,7 +49,7 @@ export type ClientHook = (call: ClientCall, next: () => Promise<unknown>) => unk
 export interface ClientCallEvents {
   /** The call is about to be sent to a server. Entries that a listener adds to `meta` are sent with it. */
   attempt: [attempt: CallAttempt];
-  /** The server that had the call has failed. The call fails over to another one, unless five in a row have failed. */
+  /** The server that had the call has failed. The call fails over to another one, up to `maxDeliveryAttempts`. */
   lost: [reason: FailoverReason];
 }
 

@@ -1,5 +1,6 @@
 import { callFailures, withLosses } from '@rserpool/rpc-engine';
 import type { CallOutcome } from '@rserpool/rpc-engine';
+import { firstSuspectLoss } from '@rserpool/pool-engine/internal';
 import { nextTurn } from '@rserpool/runtime';
 import { CallError, errorOfCall, markUnfinished } from '../calls/call-error.ts';
 import { ClientCall, checkMeta } from '../calls/hooks.ts';
@@ -18,7 +19,7 @@ export class CallTries {
   #ready: Promise<unknown> | undefined;
   /** The session's state number when the last try began. */
   #stateBefore: number | undefined;
-  /** With `maxDeliveryAttempts`: earlier tries that their servers may still run. */
+  /** Earlier tries that their servers may still run. */
   #unendedTries: Set<OutgoingCall> | undefined;
 
   /** @param before resolves when the session's earlier calls have had their turn */
@@ -52,8 +53,7 @@ export class CallTries {
     const { request } = this;
     const { session } = request.target;
     if (turn !== undefined) await turn;
-    if (request.lastBegun !== undefined && request.lastBegun.attemptsLeft < Infinity)
-      await this.#awaitAttempt(request.lastBegun);
+    if (request.lastBegun !== undefined) await this.#awaitAttempt(request.lastBegun);
     const earlier = request.lastBegun;
     const isOrdered = session !== undefined || request.reader.isIterated || earlier?.hasSteps === true;
     const outcome = earlier !== undefined && isOrdered ? await earlier.outcome : undefined;
@@ -79,13 +79,17 @@ export class CallTries {
     }
   }
 
-  /** Waits until `maxDeliveryAttempts` allows another try. One that has timed out may have blocked its server, so it counts until it has ended. */
+  /**
+   * A try that has timed out may be blocking or killing its server, so it counts as a loss until it has ended. The next try waits while that
+   * would make the call a suspect. So retries neither reach the whole pool before a loss shows, nor pile up on slow servers.
+   */
   async #awaitAttempt(last: OutgoingCall): Promise<void> {
     const open = (this.#unendedTries ??= new Set());
     open.add(last);
     for (;;) {
       for (const earlier of open) if (earlier.hasEnded) open.delete(earlier);
-      if (open.size === 0 || open.size < last.attemptsLeft || last.attemptsLeft <= 0) break;
+      const hasRoom = open.size < Math.min(last.attemptsLeft, firstSuspectLoss - last.lossesInRow);
+      if (open.size === 0 || hasRoom || last.attemptsLeft <= 0) break;
       await Promise.race(Array.from(open, ({ outcome }) => outcome));
     }
     // The try then fails at once, and a hook that retries without a pause must not block the event loop.

@@ -45,10 +45,9 @@ export interface ConnectOptions extends PoolUserOptions {
    */
   readonly around?: ClientHook | readonly ClientHook[] | undefined;
   /**
-   * A call fails with 'gave-up' when this many servers have crashed or gone silent while they had it, so that a call which kills its server
-   * cannot kill the pool. Keep it below the number of servers: 2 leaves one of three alive, but also fails the other calls that both servers
-   * had. Retries by hooks count too; drains and rejections do not. The count starts again when a step is recorded, and when a stream has run
-   * for a minute. Default: a call is given up after five servers, but a stream or a session can cost more (docs/reference/limits.md).
+   * A call fails with 'gave-up' when this many servers in a row have crashed, gone silent or lost their connection while they had it.
+   * Retries by hooks count too; drains and rejections do not. From the second loss on, the call pauses and stays off one surviving server, so
+   * it cannot empty the pool. A lower limit also fails innocent calls and subscriptions that have shared those servers. Default: 5.
    */
   readonly maxDeliveryAttempts?: number | undefined;
 }

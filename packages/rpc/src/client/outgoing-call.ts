@@ -23,7 +23,9 @@ export class OutgoingCall implements CallObserver {
   /** What the application's hooks know of the call, if it has any. */
   readonly #hooked: ClientCall | undefined;
   readonly #result = deferred<unknown>();
-  readonly #deadlineMs: number;
+  #deadlineMs: number;
+  /** How long its session had waited for quarantines when the deadline was last set. */
+  #sessionHeldMs: number;
   /** The application has set the deadline, so it also holds for streams and uploads. */
   readonly #isDeadlineExplicit: boolean;
   #timer: NodeJS.Timeout | undefined;
@@ -49,6 +51,7 @@ export class OutgoingCall implements CallObserver {
     this.#isDeadlineExplicit = options.timeoutMs !== undefined || leftMs < Infinity;
     this.#deadlineMs =
       this.#isDeadlineExplicit || request.upload === undefined ? performance.now() + timeoutMs : Infinity;
+    this.#sessionHeldMs = target.session?.heldMs ?? 0;
     reader.call = this;
     this.#startTimer(timeoutMs);
     if (leftMs === 0) this.#timeOut(0);
@@ -83,6 +86,10 @@ export class OutgoingCall implements CallObserver {
     return this.#pending?.lossCounts?.total ?? 0;
   }
 
+  get lossesInRow(): number {
+    return this.#pending?.losses ?? 0;
+  }
+
   get attemptsLeft(): number {
     return this.#pending?.attemptsLeft ?? Infinity;
   }
@@ -110,6 +117,7 @@ export class OutgoingCall implements CallObserver {
   /** @param earlier the try before this one @returns false if it has been given up already */
   begin(earlier?: OutgoingCall): boolean {
     if (this.#isSettled) return false;
+    this.#discountQuarantine();
     const { target, method, isSave, input, options, key, upload, reader } = this.#request;
     const order = {
       method,
@@ -323,13 +331,27 @@ export class OutgoingCall implements CallObserver {
     const { timers } = this.#request.target.pool;
     const isHeld = (): boolean => this.#hasDefaultTimeout && this.#pending?.status.holdsTimeout === true;
     this.#timer = timers.setTimeout(() => {
-      if (isHeld()) return;
+      if (isHeld() || this.#discountQuarantine()) return;
       // While the event loop was blocked, an answer or progress may have arrived. It is read first.
       const version = this.#timerVersion;
       timers.setImmediate(() => {
         if (!isHeld() && version === this.#timerVersion) this.#timeOut(timeoutMs);
       });
     }, timeoutMs);
+  }
+
+  /**
+   * With hooks, a call reaches its session only after the calls before it. Their quarantine does not count against its default timeout.
+   * @returns whether the timer has started again
+   */
+  #discountQuarantine(): boolean {
+    const heldMs = this.#request.target.session?.heldMs ?? 0;
+    if (heldMs === this.#sessionHeldMs || this.#pending !== undefined || this.#isDeadlineExplicit)
+      return false;
+    this.#deadlineMs += heldMs - this.#sessionHeldMs;
+    this.#sessionHeldMs = heldMs;
+    this.#restartTimer();
+    return true;
   }
 
   #restartTimer(): void {

@@ -1,4 +1,5 @@
-// `maxDeliveryAttempts`, the count of lost servers and `maxStreams` through the public API. test/faults/failure-table kills real processes.
+// `maxDeliveryAttempts`, the count of lost servers and `maxStreams` through the public API. test/simulation/worlds/poison has the long pauses in virtual time, and
+// test/faults/failure-table kills real processes.
 import { once } from 'node:events';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -86,13 +87,12 @@ async function errorOf(call: Promise<unknown>): Promise<CallError> {
 
 describe('a call that kills its servers', () => {
   test.each([
-    [undefined, undefined, 5],
     [2, undefined, 2],
     [2, 1, 1],
     [undefined, 3, 3],
   ])('with the limits %s and %s costs %i', async (ofClient, ofCall, servers) => {
     const { start, newClient, seen, logged } = await poolOf();
-    await start();
+    await Promise.all([start(), start()]);
     const client = newClient({ maxDeliveryAttempts: ofClient });
     const error = await errorOf(client.exportAll('hunter2', { maxDeliveryAttempts: ofCall }));
     expect([error.code, error.serversLost, seen.crashes]).toEqual(['gave-up', servers, servers]);
@@ -101,6 +101,7 @@ describe('a call that kills its servers', () => {
     const warnings = logged('servers lost during call');
     expect(warnings).toMatchObject([{ pool: 'shop', method: 'exportAll' }]);
     expect(String(warnings[0]?.['servers']).split(', ')).toHaveLength(Math.min(2, servers));
+    expect(logged('call given up')).toMatchObject([{ pool: 'shop', method: 'exportAll' }]);
     expect(JSON.stringify(warnings)).not.toContain('hunter2');
   });
 
@@ -163,11 +164,16 @@ test("a handler's error keeps its message and its JSON, and has the losses as a 
   expect(JSON.stringify(error)).toBe('{"name":"CallError","code":"sold-out"}');
 });
 
-test('a call whose steps advance survives a crash in each of them', async () => {
-  const { start, newClient, seen } = await poolOf();
+test('recorded steps do not restart the count, and the same call continues behind them', async () => {
+  const { start, newClient, seen, runs } = await poolOf();
   await start();
-  expect(await newClient({ maxDeliveryAttempts: 2 }).ship(undefined, { key: 'a' })).toBe('shipped');
-  expect(seen.crashes).toBe(4);
+  const client = newClient({ maxDeliveryAttempts: 2 });
+  for (const crashes of [2, 4]) {
+    const error = await errorOf(client.ship(undefined, { key: 'a' }));
+    expect([error.code, error.unfinished, seen.crashes]).toEqual(['gave-up', true, crashes]);
+  }
+  expect(await client.ship(undefined, { key: 'a' })).toBe('shipped');
+  expect(runs).toEqual(['reserve', 'reserve', 'pay', 'pay', 'pack', 'pack', 'send', 'send']);
 });
 
 test('a drain that cuts a call off is no loss', async () => {

@@ -50,8 +50,13 @@ interface Site {
 }
 
 async function nodeSite(service: object, options: Options): Promise<Site> {
-  const { pool, deploy } = await servedPool(service, options);
-  return { client: pool as unknown as Client, failOver: () => deploy(service) };
+  const { pool, replace } = await servedPool(service, { ...options, drainTimeoutMs: 100 });
+  let failovers = 0;
+  // After a second crash, the stream would stay off the only server.
+  return {
+    client: pool as unknown as Client,
+    failOver: () => replace(failovers++ === 0 ? 'abort' : 'drain'),
+  };
 }
 
 function browserSite(service: object, options: Options): Site {
@@ -197,15 +202,15 @@ test.each([
 });
 
 test.each([
-  ['survives five crashes if it begins with a snapshot', ['snapshot'], 'event'],
-  ['gives up after five crashes otherwise', [], 'gave-up'],
-])('a subscription without events %s', async (_, snapshot, expected) => {
+  ['survives a crash', 1, 'event'],
+  ['gives up at its limit, although it begins with a snapshot at each server', 2, 'gave-up'],
+])('a subscription without events %s', async (_, crashes, expected) => {
   const bus = new Bus();
   const service = {
     async *alerts(_input: undefined, call: Call<Bus>): AsyncGenerator {
       liveStream(call);
       const events = on(bus, 'alert', { signal: call.signal });
-      yield* snapshot;
+      yield 'snapshot';
       bus.subscriptions++;
       yield* events;
     },
@@ -213,20 +218,20 @@ test.each([
   const { pool, deploy } = await servedPool(service, { context: bus });
   const got: unknown[] = [];
   const outcome = (async () => {
-    for await (const item of pool.alerts()) {
+    for await (const item of pool.alerts(undefined, { maxDeliveryAttempts: 2 })) {
       if (item !== 'snapshot') return 'event';
       got.push(item);
     }
     return 'ended';
   })().catch((error: unknown) => (error as { code: string }).code);
   const untilRun = (run: number): Promise<unknown> =>
-    until(() => bus.subscriptions === run && got.length === run * snapshot.length);
+    until(() => bus.subscriptions === run && got.length === run);
   let run = 1;
-  for (; run <= 5; run++) {
+  for (; run <= crashes; run++) {
     await untilRun(run);
     await deploy(service);
   }
-  if (snapshot.length > 0) await untilRun(run);
+  if (expected === 'event') await untilRun(run);
   bus.emit('alert');
   expect(await outcome).toBe(expected);
 });

@@ -24,7 +24,12 @@ interface MadeCall {
   wasLost?: true;
   /** Servers that have failed while they had it. */
   crashes: number;
+  readonly madeAtMs: number;
+  lastCrashAtMs: number;
 }
+
+/** The rule for calls that lose their servers, as the manual states it. */
+const rule = { maxLosses: 5, shortestPauseMs: 500, otherServerMs: 15_000, forgivenAfterMs: 60_000 };
 
 /** A session whose calls count, and what its application knows of them. */
 export class CountingCaller {
@@ -55,6 +60,8 @@ export class CountingCaller {
       token: `${this.#name}/${++this.#calls}`,
       isWithdrawn: false,
       crashes: 0,
+      madeAtMs: host.nowMs(),
+      lastCrashAtMs: -Infinity,
     };
     let items = 0;
     const handler = {
@@ -66,11 +73,12 @@ export class CountingCaller {
       },
       onLost: (reason: FailoverReason) => {
         call.wasLost = true;
-        if (reason === 'lost' || reason === 'aborted' || reason === 'silent') call.crashes++;
-        if (call.crashes > (this.#options.maxDeliveryAttempts ?? Infinity) && method !== 'count')
-          this.#violation('deliveries-are-bounded', `${call.token} has lost ${call.crashes} servers`);
         this.#options.counts.failovers++;
+        if (reason !== 'lost' && reason !== 'aborted' && reason !== 'silent') return;
+        call.crashes++;
+        call.lastCrashAtMs = host.nowMs();
       },
+      onAttempt: () => this.#checkAttempt(call),
       onEnd: (end: CallOutcome) => {
         this.openCalls--;
         if ('result' in end)
@@ -91,6 +99,25 @@ export class CountingCaller {
   /** Leaves the session's server without a reason. */
   failover(): void {
     this.#session?.home?.abort('requested');
+  }
+
+  get #maxLosses(): number {
+    return this.#options.maxDeliveryAttempts ?? rule.maxLosses;
+  }
+
+  #checkAttempt({ method, token, crashes, madeAtMs, lastCrashAtMs }: MadeCall): void {
+    const nowMs = this.#user.host.nowMs();
+    const mayBeForgiven = method === 'count' && nowMs - madeAtMs >= rule.forgivenAfterMs;
+    if (mayBeForgiven) return;
+    if (crashes >= this.#maxLosses)
+      this.#violation('deliveries-are-bounded', `${token} is sent again after ${crashes} losses`);
+    if (crashes >= 2 && nowMs - lastCrashAtMs < rule.shortestPauseMs)
+      this.#violation('suspects-pause', `${token} is sent ${nowMs - lastCrashAtMs} ms after loss ${crashes}`);
+  }
+
+  #mayGiveUp({ crashes, lastCrashAtMs }: MadeCall): boolean {
+    const hasWaited = this.#user.host.nowMs() - lastCrashAtMs >= rule.otherServerMs;
+    return crashes >= this.#maxLosses || (crashes >= 2 && hasWaited);
   }
 
   #isDone({ method, token, isWithdrawn }: MadeCall, result: unknown): void {
@@ -119,18 +146,16 @@ export class CountingCaller {
     return { count, newer: isNewer ? newer : undefined } satisfies CounterView;
   }
 
-  #isNotDone(
-    { method, token, wasLost, crashes }: MadeCall,
-    end: Extract<CallOutcome, { failure: unknown }>,
-  ): void {
-    const { counts, hasState, ledger, hasFullServer, maxDeliveryAttempts = 0 } = this.#options;
+  #isNotDone(call: MadeCall, end: Extract<CallOutcome, { failure: unknown }>): void {
+    const { counts, hasState, ledger, hasFullServer } = this.#options;
+    const { method, token, wasLost } = call;
     const { code, message } = end.failure;
     if (end.done === false && !hasState) ledger.told(token, false);
     if (end.done === undefined && wasLost !== true && end.failure.done !== 'perhaps')
       this.#violation('callers-know', `nobody knows whether ${token} was done`);
     if (end.done === undefined) counts.unknown++;
     if (code === callFailures.withdrawn) counts.withdrawn++;
-    else if (code === callFailures.gaveUp && crashes >= maxDeliveryAttempts) counts.gaveUp++;
+    else if (code === callFailures.gaveUp && this.#mayGiveUp(call)) counts.gaveUp++;
     else if (code === callFailures.perhapsDone && method === 'pay' && !hasState) counts.perhapsDone++;
     else if (code === callFailures.stateRefused && this.#options.hasStranger) counts.refused++;
     else if (code === callFailures.overloaded && method === 'count' && hasFullServer) counts.failed++;

@@ -141,6 +141,20 @@ class CallWorld {
         this.#world.violation('busy-servers-are-kept', 'a slow call has cost a server its session');
     this.#upgrade();
     if (!this.#isOverSctp) this.#congest();
+    this.#poison();
+  }
+
+  /** A call kills every server that it reaches. It ends, and one server outlives it. */
+  #poison(): void {
+    const world = this.#world;
+    const [culprit] = this.#sessions;
+    world.clock.runFor(20_000); // clients stop avoiding the servers that have restarted in the upgrade
+    const before = elements.map((name) => world.process(name));
+    culprit?.call('kill', 10);
+    if (!world.clock.runUntil(() => culprit?.openCalls === 0, settlingMs))
+      world.violation('calls-end', 'a call that kills its servers is still open');
+    if (!before.some((element) => element?.alive === true))
+      world.violation('a-server-is-spared', 'one call has killed all servers');
   }
 
   /** Answers come faster than their connection takes them. Over SCTP that would be most of a world's packets. */

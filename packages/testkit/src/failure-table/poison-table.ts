@@ -6,7 +6,7 @@ export type Death = (typeof deaths)[number];
 
 /** The value of `maxDeliveryAttempts` in the rows that set it. */
 export const loweredLimit = 2;
-/** A request without a limit is cancelled after this many servers, which is more than any limit of the table. */
+/** A subscription that does not give up is cancelled after this many servers, which is more than any limit of the table. */
 export const cancelAfterServers = 12;
 
 /** What one request must cost. */
@@ -42,8 +42,9 @@ function session(service: 'messages' | 'commits'): PoisonClient {
   return { manualRow: 'A message session', service, costs, loweredFailure: 'gave-up' };
 }
 
-function call(manualRow: string, method: string, cost: Cost): PoisonClient {
-  return { manualRow, service: 'object', method, costs: always(cost), loweredFailure: 'gave-up' };
+function call(method: string): PoisonClient {
+  const costs = always(exactly(5, 'gave-up'));
+  return { manualRow: callRow, service: 'object', method, costs, loweredFailure: 'gave-up' };
 }
 
 function http(manualRow: string, crashes: number, blocks: number): PoisonClient {
@@ -51,40 +52,26 @@ function http(manualRow: string, crashes: number, blocks: number): PoisonClient 
   return { manualRow, service: 'http', front: 'proxy', costs };
 }
 
-const plainRow = 'A call, or a stream before its first item';
-const progressRow = 'A call that first yields items or records steps';
-const unary = call(plainRow, 'kill', exactly(5, 'gave-up'));
-// The server at which a call has progressed does not count.
-const stream = call(progressRow, 'killAfterItems', exactly(6, 'gave-up'));
-const steps: PoisonClient = { ...call(progressRow, 'killInStep', exactly(6, 'gave-up')), service: 'class' };
-const liveStream = call('A subscription that yields at each server', 'killLive', {
-  least: cancelAfterServers,
-  most: Infinity,
-  failure: 'aborted',
-});
+const callRow = 'A call or a stream, with all its retries';
+const unary = call('kill');
+const stream = call('killAfterItems');
+const steps: PoisonClient = { ...call('killInStep'), service: 'class' };
+const liveStream = call('killLive');
 
 export const poisonClients = {
   session: session('messages'),
   'session with commits': session('commits'),
   call: unary,
   'call with its default timeout': {
-    manualRow: plainRow,
+    manualRow: callRow,
     service: 'object',
     method: 'kill',
     // The timeout is 10 s. Leaving a server takes 5 s and then 10 s, or from 3.4 s each if SCTP has unacknowledged data.
     costs: { exit: exactly(5, 'gave-up'), block: { least: 2, most: 3, failure: 'timeout' } },
   },
-  'call that a hook retries': call(
-    'A call that an `around` hook tries twice',
-    'kill',
-    exactly(10, 'gave-up'),
-  ),
-  // Only the oldest call without progress counts, so the subscription is given up first.
-  'call in a busy session': {
-    ...call('A call in a session with one quiet subscription', 'kill', exactly(10, 'gave-up')),
-    service: 'class',
-  },
-  'stream without items': call(plainRow, 'killBeforeItems', exactly(5, 'gave-up')),
+  'call that a hook retries': unary,
+  'call in a busy session': { ...unary, service: 'class' },
+  'stream without items': call('killBeforeItems'),
   'stream with items': stream,
   'live stream': liveStream,
   'call with steps': steps,

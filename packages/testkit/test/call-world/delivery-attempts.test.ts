@@ -148,6 +148,8 @@ describe('with maxDeliveryAttempts 2', () => {
       for (let crash = 0; crash < 8; crash++) after(62_000, 'crash');
       expect([stream.end, runs.length, stream.pending.lossCounts?.total]).toEqual(['open', 9, 8]);
       after(50_000, 'crash');
+      expect(stream.end).toBe('open');
+      after(50_000, 'crash');
       expect(stream.end).toBe('gave-up');
     },
   );
@@ -181,12 +183,12 @@ describe('with maxDeliveryAttempts 2', () => {
   });
 });
 
-test('without the option, a quiet subscription ends at its fifth crash', () => {
+test.each(['quiet', 'busy'])('by default, a %s subscription ends at its fifth crash in a row', (method) => {
   const { call, after } = poolOf({});
-  const stream = call('quiet');
-  for (let crash = 0; crash < 4; crash++) after(100_000, 'crash');
+  const stream = call(method);
+  for (let crash = 0; crash < 4; crash++) after(20_000, 'crash');
   expect(stream.end).toBe('open');
-  after(100_000, 'crash');
+  after(20_000, 'crash');
   expect(stream.end).toBe('gave-up');
 });
 

@@ -151,13 +151,16 @@ export const serverRows: Rows = {
     pools: ['orders'],
     prepare: (site) => site.deploy('orders', 'crashes'),
     async cause(site) {
-      await site.host('client').process.write('report\n');
-      await waitFor(() =>
-        site
-          .hostsOf('orders')
-          .find(({ process }) => process.isRunning)
-          ?.name.concat(' to die'),
-      );
+      // One call spares a server. The next one has lost none yet, so it kills that too.
+      for (const survivors of [1, 0]) {
+        await site.host('client').process.write('report\n');
+        await waitFor(() =>
+          site
+            .hostsOf('orders')
+            .filter(({ process }) => process.isRunning)
+            [survivors]?.name.concat(' to die'),
+        );
+      }
     },
     alerts: {
       ServersDie: /association-lost/,

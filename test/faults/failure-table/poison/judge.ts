@@ -1,4 +1,3 @@
-import { cancelAfterServers } from '../../../../packages/testkit/src/failure-table/poison-table.ts';
 import type { PoisonRow } from '../../../../packages/testkit/src/failure-table/poison-table.ts';
 import { poison, pool, served } from './programs/setting.ts';
 import type { Outcome } from './programs/setting.ts';
@@ -6,6 +5,7 @@ import type { Victim } from './supervisor.ts';
 
 export interface Observation {
   readonly victims: readonly Victim[];
+  readonly poolSize: number;
   readonly outcome: Outcome;
   /** The outcomes of the harmless requests, by name. */
   readonly harmless: ReadonlyMap<string, Outcome>;
@@ -32,8 +32,6 @@ function costProblems({ cost }: PoisonRow, { victims, outcome }: Observation): s
 
 function expectedLosses({ result }: Outcome, deaths: number): number[] {
   if (result === 'gave-up') return [deaths];
-  // Further servers can die until the cancellation has reached the gateway.
-  if (result === 'aborted') return [cancelAfterServers];
   return [deaths - 1, deaths]; // a call that times out may not have noticed its last victim's death
 }
 
@@ -58,12 +56,17 @@ function blameProblems({ client, clientName }: PoisonRow, { victims, outcome, lo
   return problems;
 }
 
+function survivorProblems({ victims, poolSize }: Observation): string[] {
+  return new Set(victims.map(({ port }) => port)).size < poolSize ? [] : ['no server was spared'];
+}
+
 /** @returns what is wrong with a row's run */
 export function judge(row: PoisonRow, observation: Observation): string[] {
   const unserved = [...observation.harmless].filter(([, { result }]) => result !== served);
   return [
     ...costProblems(row, observation),
     ...(row.client.method === undefined ? [] : blameProblems(row, observation)),
+    ...(row.client.method === undefined ? [] : survivorProblems(observation)),
     ...unserved.map(([name, outcome]) => `${name} was not served: ${JSON.stringify(outcome)}`),
   ];
 }

@@ -88,8 +88,9 @@ export class PoisonSite {
     await this.#askHarmless('bystander afterwards');
     await this.#askHarmless('culprit afterwards');
     const { victims, problems } = this.#supervisor;
+    const poolSize = poolSizeOf(this.#row);
     const log = [this.#client, ...this.#fronts].flatMap(({ stderr }) => stderr.split('\n'));
-    return [...problems, ...judge(this.#row, { victims, outcome, harmless: this.#harmless, log })];
+    return [...problems, ...judge(this.#row, { victims, poolSize, outcome, harmless: this.#harmless, log })];
   }
 
   close(): Promise<void> {

@@ -7,6 +7,7 @@ import type { VirtualClock } from '@rserpool/virtual-network';
  * Runs a clock for code with promises, which settle after each event. The library's client has no host, so the global timers and
  * clocks are virtual meanwhile. A process can therefore run only one such clock at a time.
  * @param wallClockMs for `Date.now`
+ * @param ownsProcess false inside a test runner, which sets real timers of its own
  * @returns false if the time is over first
  */
 export async function runUntil(
@@ -14,6 +15,7 @@ export async function runUntil(
   holds: () => boolean,
   limitMs: number,
   wallClockMs: () => number,
+  ownsProcess = true,
 ): Promise<boolean> {
   const real = { setTimeout, clearTimeout, setImmediate };
   const endMs = clock.nowMs + limitMs;
@@ -49,7 +51,7 @@ export async function runUntil(
       const { eventsRun } = clock;
       if (!clock.runUntil(() => clock.eventsRun > eventsRun, endMs - clock.nowMs)) return false;
       await promisesSettled();
-      if (realTimers() > timersBefore)
+      if (ownsProcess && realTimers() > timersBefore)
         throw new Error('a real timer was set, so runs of one seed can differ');
     }
     return true;

@@ -28,7 +28,7 @@ class KeylessHandlers extends Handlers {
 }
 
 export function serviceOf(
-  books: Books,
+  books: Pick<Books, 'onSealed'>,
   { host, poolHandle, seal, accepts }: ServiceContext,
   handlers: object,
   options: ServiceOptions<object, unknown>,

@@ -1,7 +1,7 @@
 import type { PoolHandle } from '@rserpool/wire';
 import type { Host, Timer } from '../../port/host.ts';
 import type { ElementSelector } from '../search/element-selector.ts';
-import { firstSuspectLoss, pauseAfterLossMs } from './server-losses.ts';
+import { defaultMaxDeliveryAttempts, firstSuspectLoss, pauseAfterLossMs } from './server-losses.ts';
 import type { LossCounts } from './server-losses.ts';
 import { Survivors } from './survivors.ts';
 
@@ -9,6 +9,9 @@ import { Survivors } from './survivors.ts';
 export const otherServerTimeoutMs = 15_000;
 /** A list that comes later after a loss may name the replacement of the lost server, which has not outlived that loss. */
 const witnessTimeoutMs = 250;
+
+/** The last loss that has a pause by default. */
+const mirroredLoss = defaultMaxDeliveryAttempts - 1;
 
 const nobody: ReadonlySet<number> = new Set();
 
@@ -18,12 +21,14 @@ export interface QuarantineOptions {
   readonly poolHandle: PoolHandle;
 }
 
-/** Neither callback is called inside {@link Quarantine.hold}. */
+/** No callback is called inside {@link Quarantine.hold}. */
 export interface QuarantineOwner {
   /** The pause is over. The work may go to any server but {@link Quarantine.spared}. */
   onPauseEnded(): void;
   /** No server other than the spared one has taken the work in time, so it fails with `gave-up`. */
   onNoOtherServer(): void;
+  /** In place of that, if all survivors have gone meanwhile. The pool is simply down, so the usual waiting applies. */
+  onNothingSpared?(): void;
 }
 
 /**
@@ -39,6 +44,8 @@ export class Quarantine {
   readonly #losses: Pick<LossCounts, 'recent'>;
   #survivors = new Survivors();
   #pauseEndsAtMs = -Infinity;
+  /** Where the last pause was in its range, from 0 to 1. */
+  #pauseShare: number | undefined;
   #spared: number | undefined;
   /** The lookup for the servers that were running at the last loss. */
   #witnessLookup: Timer | undefined;
@@ -54,17 +61,20 @@ export class Quarantine {
     return this.#losses.recent >= firstSuspectLoss ? this.#spared : undefined;
   }
 
+  get pauseEndsAtMs(): number {
+    return this.#pauseEndsAtMs;
+  }
+
   /**
    * Call it after the loss has been counted. A first loss can hit thousands of calls, so it costs no lookup and no timer.
    * @param lostId undefined if the server has only thrown, so that no server is in danger
    */
   onLoss(lostId: number | undefined): void {
-    const { host, selector, poolHandle } = this.#options;
+    const { selector, poolHandle } = this.#options;
     const { recent } = this.#losses;
     const isSuspect = recent >= firstSuspectLoss;
     this.#witnessLookup?.cancel();
-    if (isSuspect)
-      this.#pauseEndsAtMs = host.nowMs() + pauseAfterLossMs(recent, host.randomUint32() / 2 ** 32);
+    if (isSuspect) this.#beginPause();
     else this.#startAgain();
     if (lostId === undefined || recent === 0) return;
     if (lostId === this.#spared) this.#spared = undefined;
@@ -84,9 +94,9 @@ export class Quarantine {
       const choose = (): void => void steps.push(this.#chooseSpared(() => isCancelled || onChosen()));
       steps.push(host.setTimer(delayMs, choose));
     };
-    // If all survivors have gone meanwhile, the pool is simply down, and the usual waiting applies.
     const onTimeout = (): void => {
-      if (this.spared !== undefined) owner.onNoOtherServer();
+      if (this.spared === undefined) owner.onNothingSpared?.();
+      else owner.onNoOtherServer();
     };
     chooseAfter(Math.max(0, this.#pauseEndsAtMs - host.nowMs()), () => {
       if (this.spared !== undefined) chooseAfter(otherServerTimeoutMs, onTimeout);
@@ -100,10 +110,22 @@ export class Quarantine {
     };
   }
 
+  /**
+   * The fourth pause mirrors the third: a long one follows a short one, and the reverse. So work that has returned before a culprit, and has
+   * shared its fourth loss, returns after it the next time. With independent pauses, some of many innocent streams would share all five.
+   */
+  #beginPause(): void {
+    const { host } = this.#options;
+    const { recent } = this.#losses;
+    const mirrored = recent === mirroredLoss ? this.#pauseShare : undefined;
+    this.#pauseShare = mirrored === undefined ? host.randomUint32() / 2 ** 32 : 1 - mirrored;
+    this.#pauseEndsAtMs = host.nowMs() + pauseAfterLossMs(recent, this.#pauseShare);
+  }
+
   #startAgain(): void {
     this.#survivors = new Survivors();
     this.#pauseEndsAtMs = -Infinity;
-    this.#spared = undefined;
+    this.#pauseShare = this.#spared = undefined;
   }
 
   /** The cache may be old, or have only a part of the pool. */

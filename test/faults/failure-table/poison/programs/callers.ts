@@ -75,12 +75,12 @@ export function busyCaller(): Requester {
     askHarmless: () => sessions.session().ping(),
     askPoison: async () => {
       const session = sessions.session();
-      // The subscription shares the lost servers, so it may fail too.
+      // The subscription shares the first losses, so it fails too if the limit is lowered.
       readAll(session.quiet()).catch(() => undefined);
       await session.ping();
       const [before, killing, after] = [session.ping(), session.kill(poison), session.ping()];
       await Promise.allSettled([before, killing, after]);
-      await before;
+      await Promise.all([before, after]);
       return killing;
     },
   };

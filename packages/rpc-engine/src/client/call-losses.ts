@@ -1,0 +1,54 @@
+import { Quarantine, ServerLosses } from '@rserpool/pool-engine/internal';
+import type { LossCounts } from '@rserpool/pool-engine/internal';
+import { serverName } from '@rserpool/wire';
+import type { CallFailure } from '../call-failures.ts';
+import type { ClientParts } from './client-parts.ts';
+import type { ServerLink } from './server-link.ts';
+
+type Client = Pick<ClientParts, 'options' | 'lossReports'>;
+
+/** The servers that a call has lost, and what follows from that. All tries that hooks make of the call share it. */
+export class CallLosses {
+  readonly counts: ServerLosses;
+  readonly quarantine: Quarantine;
+  readonly #client: Client;
+  #lostAtMs = -Infinity;
+  /** Undefined until a server is lost at this client. */
+  #lastLost: ServerLink | undefined;
+  #failure: CallFailure | undefined;
+
+  /** @param from what the earlier runs of a browser's call have lost */
+  constructor(client: Client, from?: LossCounts) {
+    this.#client = client;
+    this.counts = new ServerLosses(from);
+    this.quarantine = new Quarantine(client.options, this.counts);
+    if (this.counts.recent > 0) this.#lostAtMs = client.options.host.nowMs();
+  }
+
+  /** The call's next server has to show that it was running at this time. */
+  get lostAtMs(): number {
+    return this.#lostAtMs;
+  }
+
+  /** Defined once a try has failed with `gave-up`. Further ones fail in the same way. */
+  get failure(): CallFailure | undefined {
+    return this.#failure;
+  }
+
+  onLoss(link: ServerLink, method: string, maxDeliveryAttempts: number): void {
+    const { options, lossReports } = this.#client;
+    const { elementId } = link.element;
+    this.#lostAtMs = options.host.nowMs();
+    this.#lastLost = link;
+    this.counts.onLoss(serverName(elementId, link.welcome?.hostName));
+    if (this.counts.recent < maxDeliveryAttempts) this.quarantine.onLoss(elementId);
+    lossReports.onLoss(link, method);
+    if (this.counts.deservesWarning(maxDeliveryAttempts)) lossReports.warn(link, method, this.counts);
+  }
+
+  onGivenUp(method: string, failure: CallFailure): void {
+    if (this.#failure === undefined && this.#lastLost !== undefined)
+      this.#client.lossReports.onGivenUp(this.#lastLost, method, this.counts);
+    this.#failure = failure;
+  }
+}

@@ -1,0 +1,60 @@
+// Whatever kills the servers, 30 callers of a method that takes a second and 300 subscriptions must not notice.
+import { expect, test } from 'vitest';
+import { PoisonedPool, endOf, readAll, retrying, watch } from './poisoned-pool.ts';
+
+/** @returns what the event has returned, and the codes of the innocent work that has failed */
+function besideInnocents<Result>(pool: PoisonedPool, event: () => Promise<Result>) {
+  return pool.play(async () => {
+    const { session } = pool.connect();
+    const failures: string[] = [];
+    const phase = { isOver: false };
+    const subscriptions = Array.from({ length: 300 }, () => watch(readAll(session().events())));
+    const callers = Array.from({ length: 30 }, async (_, index) => {
+      await pool.sleep(index * 33);
+      while (!phase.isOver) failures.push(await endOf(session().work()));
+    });
+    await pool.sleep(2_000);
+    const result = await event();
+    phase.isOver = true;
+    await Promise.all(callers);
+    await pool.sleep(25_000); // longer than a pause and the wait for another server
+    failures.push(...subscriptions.map(({ end }) => end));
+    return { result, failures: failures.filter((end) => end !== 'done' && end !== 'open') };
+  });
+}
+
+test.each<[string, (pool: PoisonedPool) => Promise<unknown>]>([
+  ['call', (pool) => pool.connect().session().kill()],
+  ['call that a hook retries', (pool) => pool.connect([retrying]).session().kill()],
+  ['subscription that yields at each server', (pool) => readAll(pool.connect().session().yieldAndKill())],
+  ['call that records a step at each server', (pool) => pool.connect().session().killInSteps()],
+])('a poison %s kills five times, and never one of three servers', async (_, poison) => {
+  const pool = new PoisonedPool();
+  const seen = await besideInnocents(pool, () => endOf(poison(pool)));
+  expect(seen).toEqual({ result: 'gave-up', failures: [] });
+  expect([pool.victims.length, pool.untouched.length]).toEqual([5, 1]);
+});
+
+test('two of three servers die at once, for good', async () => {
+  const pool = new PoisonedPool({ restartMs: Infinity });
+  const { failures } = await besideInnocents(pool, () => {
+    for (const name of pool.names.slice(0, 2)) pool.kill(name);
+    return pool.sleep(2_000);
+  });
+  expect(failures).toEqual([]);
+});
+
+test.each(['SIGTERM', 'SIGKILL'])('six servers are deployed by %s', async (signal) => {
+  const pool = new PoisonedPool({ servers: 6 });
+  const { failures } = await besideInnocents(pool, async () => {
+    for (const name of pool.names) {
+      if (signal === 'SIGTERM') {
+        pool.drain(name);
+        await pool.sleep(1_500);
+      }
+      pool.kill(name);
+      await pool.sleep(2_000);
+    }
+  });
+  expect(failures).toEqual([]);
+});
