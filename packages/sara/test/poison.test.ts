@@ -65,7 +65,7 @@ class Site {
 
   /** A client sends a request. Over UDP it repeats it until it has a response, or for as long as it may if it is deaf. */
   ask(given: Partial<Request> & Pick<Request, 'method'>, isDeaf = false): void {
-    const { from = phone } = given;
+    const from: SipAddress = given.from ?? phone;
     const known = this.statuses.length;
     for (const [index, waitMs] of (given.method === 'INVITE' ? inviteWaitsMs : otherWaitsMs).entries()) {
       if (this.statuses.length > known && !isDeaf) return;

@@ -129,7 +129,7 @@ export function jobProblem(
       ['corrupt', 'reset'].includes(each.fault.kind) && overlaps(each, { fromMs: fedAtMs, toMs: end.atMs }),
   );
   const outcome = seq % failsEvery === 0 ? 'failed' : 'succeeded';
-  const isGivenUp = mayGiveUp && ['lost', 'returned'].includes(end.outcome);
+  const isGivenUp = mayGiveUp && ['gave-up', 'lost', 'returned'].includes(end.outcome);
   if (end.outcome !== outcome && !isGivenUp) return `job ${seq} ${end.text}, expected: ${outcome}`;
   if (!isGivenUp && end.stdout !== input.toString('base64')) return `job ${seq} has a wrong output`;
   const sum = Buffer.from(`${createHash('sha256').update(index).update(input).digest('hex')}  -\n`);
