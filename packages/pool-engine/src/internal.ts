@@ -22,6 +22,7 @@ export {
   noticeMessage,
   noticesOf,
 } from './session/session-notices.ts';
+export type { MessageTerms } from './session/terms-sender.ts';
 export { bulkBytes } from './session/silence-watchdog.ts';
 export { BusyMap } from './structures/busy-map.ts';
 export type { BusyValues } from './structures/busy-map.ts';
@@ -33,7 +34,7 @@ export { resealedCookie } from './session/cookies/resealed-cookie.ts';
 export type { CommitSessionOptions, SavedSession } from './session/commits/commit-session-engine.ts';
 export { ServedCommitSession } from './session/commits/served-commit-session.ts';
 export type { CommitParts, ServedCommitHandler } from './session/commits/served-commit-session.ts';
-export type { Withdraw } from './session/plain/request-queue.ts';
+export type { RefusalReason, SessionRequest, Withdraw } from './session/plain/request-queue.ts';
 export type { LossCause } from './session/plain/lost-messages.ts';
 export { Operation } from './admission/operation.ts';
 export type { Patience, Wait } from './admission/operation.ts';

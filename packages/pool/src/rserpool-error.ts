@@ -32,6 +32,8 @@ export const ErrorCode = {
   gaveUp: 'gave-up',
   /** There was no reply within `timeoutMs`. */
   timeout: 'timeout',
+  /** A request was refused, because its server is overloaded or its answer would come too late. No server has seen it, and none will. */
+  overloaded: 'overloaded',
   /** The caller's AbortSignal fired (its reason is the `cause`), or the session was aborted. */
   aborted: 'aborted',
   /** The object was used after it was closed, or closed while in use. */

@@ -85,7 +85,7 @@ test('a server with another key counts the states that it refuses', async () => 
 
 test('the wait of a session that has left without its commit stays visible for a minute', () => {
   let nowMs = 30_000;
-  const metrics = new SessionMetrics({ nowMs: () => nowMs } as never);
+  const metrics = new SessionMetrics({ nowMs: () => nowMs } as never, () => 0);
   const registry = new MetricRegistry('');
   metrics.addMessageMetricsTo(registry, () => []);
   const ageSeconds = (): number =>

@@ -1,5 +1,5 @@
 import { IncomingQueue } from './incoming-queue.ts';
-import type { Flow, QueueReader } from './incoming-queue.ts';
+import type { Flow, GateVerdict, QueueReader } from './incoming-queue.ts';
 import { setReaderTimeout } from './reader-timeout.ts';
 
 /** How long an event waits for a loop to start, or to finish the message that it already had. */
@@ -31,6 +31,8 @@ interface InboxOptions<Message> {
   readonly source: Flow;
   /** Replaces both default timeouts. */
   readonly processingTimeoutMs: number | undefined;
+  /** Is asked before a loop takes a message. A skipped message counts as read. */
+  readonly gate?: ((message: Message) => GateVerdict) | undefined;
 }
 
 type ReaderState =
@@ -73,7 +75,8 @@ export class Inbox<Message extends { readonly data: Uint8Array }> {
       this.#updateSource();
     };
     const flow = { pause: () => setExcess(0), resume: () => setExcess(undefined) };
-    this.#queue = new IncomingQueue({ costOf: options.costOf, highWater: options.highWater, flow });
+    const { costOf, highWater, gate } = options;
+    this.#queue = new IncomingQueue({ costOf, highWater, flow, gate });
   }
 
   get unreadCount(): number {
@@ -128,6 +131,11 @@ export class Inbox<Message extends { readonly data: Uint8Array }> {
   /** Ends all loops after the unread messages. With an error, they throw it. */
   end(error?: Error): void {
     this.#queue.end(error);
+  }
+
+  /** Asks the gate again about the message that it has made wait. */
+  retry(): void {
+    this.#queue.retry();
   }
 
   /** Drops the unread messages. */

@@ -11,6 +11,9 @@ export interface QueueReader<T> extends AsyncIterableIterator<T, undefined> {
   return(): Promise<IteratorResult<T, undefined>>;
 }
 
+/** What becomes of the oldest item when a loop asks for it. After 'wait', it stays unread until the queue's `retry`. */
+export type GateVerdict = 'take' | 'skip' | 'wait';
+
 /** After this time, any room resumes the source. A peer that is closing could not otherwise tell a slow reader from a stuck one. */
 const longPauseMs = 250;
 
@@ -33,15 +36,22 @@ export class IncomingQueue<T> implements AsyncIterableIterator<T> {
   readonly #costOf: (item: T) => number;
   readonly #highWater: number;
   readonly #flow: Flow;
+  readonly #gate: ((item: T) => GateVerdict) | undefined;
   /** Undefined unless the source is paused. */
   #pausedAtMs: number | undefined;
   #ended = false;
   #error: Error | undefined;
 
-  constructor(options: { costOf: (item: T) => number; highWater: number; flow: Flow }) {
+  constructor(options: {
+    costOf: (item: T) => number;
+    highWater: number;
+    flow: Flow;
+    gate?: ((item: T) => GateVerdict) | undefined;
+  }) {
     this.#costOf = options.costOf;
     this.#highWater = options.highWater;
     this.#flow = options.flow;
+    this.#gate = options.gate;
   }
 
   /** The number of unread items. @internal */
@@ -61,10 +71,10 @@ export class IncomingQueue<T> implements AsyncIterableIterator<T> {
 
   push(item: T): void {
     if (this.#ended) return;
-    const waiting = this.#waiting.shift();
-    if (waiting !== undefined) {
-      waiting.resolve({ done: false, value: item });
-      return;
+    if (this.#waiting.length > 0 && this.size === 0) {
+      const verdict = this.#gate?.(item) ?? 'take';
+      if (verdict === 'take') this.#waiting.shift()?.resolve({ done: false, value: item });
+      if (verdict !== 'wait') return;
     }
     this.#items.push(item);
     this.#cost += this.#costOf(item);
@@ -78,15 +88,24 @@ export class IncomingQueue<T> implements AsyncIterableIterator<T> {
     if (this.#ended) return;
     this.#ended = true;
     this.#error = error;
+    this.retry();
+  }
+
+  /** Asks the gate again on behalf of the loops that wait. @internal */
+  retry(): void {
+    for (let item; this.#waiting.length > 0 && (item = this.#takeNext()) !== undefined;)
+      this.#waiting.shift()?.resolve({ done: false, value: item });
+    if (!this.#ended || this.size > 0) return;
     for (const waiting of this.#waiting.splice(0)) {
-      if (error === undefined) waiting.resolve({ done: true, value: undefined });
-      else waiting.reject(error);
+      if (this.#error === undefined) waiting.resolve({ done: true, value: undefined });
+      else waiting.reject(this.#error);
     }
   }
 
   /** Drops the unread items. @internal */
   clear(): void {
     for (const item of this.#items.slice(this.#first)) this.#taken(item);
+    this.retry();
   }
 
   next(): Promise<IteratorResult<T, undefined>> {
@@ -113,14 +132,23 @@ export class IncomingQueue<T> implements AsyncIterableIterator<T> {
   }
 
   #read(reader: object): Promise<IteratorResult<T, undefined>> {
-    const item = this.#items[this.#first];
-    if (item !== undefined) {
-      this.#taken(item);
-      return Promise.resolve({ done: false, value: item });
-    }
+    const item = this.#waiting.length === 0 ? this.#takeNext() : undefined;
+    if (item !== undefined) return Promise.resolve({ done: false, value: item });
+    if (!this.#ended || this.size > 0)
+      return new Promise((resolve, reject) => this.#waiting.push({ reader, resolve, reject }));
     if (this.#error !== undefined) return Promise.reject(this.#error);
-    if (this.#ended) return Promise.resolve({ done: true, value: undefined });
-    return new Promise((resolve, reject) => this.#waiting.push({ reader, resolve, reject }));
+    return Promise.resolve({ done: true, value: undefined });
+  }
+
+  /** @returns the next item that the gate lets through, if there is one */
+  #takeNext(): T | undefined {
+    for (let item; (item = this.#items[this.#first]) !== undefined;) {
+      const verdict = this.#gate?.(item) ?? 'take';
+      if (verdict === 'wait') break;
+      this.#taken(item);
+      if (verdict === 'take') return item;
+    }
+    return undefined;
   }
 
   #taken(item: T): void {

@@ -4,6 +4,7 @@ export { beginsEpisode } from './episodes.ts';
 export { EventDispatcher } from './event-dispatcher.ts';
 export { Inbox } from './inbox.ts';
 export { IncomingQueue } from './incoming-queue.ts';
+export type { GateVerdict } from './incoming-queue.ts';
 export { LateSends } from './late-sends.ts';
 export { eventLoopMeter, processorMeter } from './load-meters.ts';
 export { messageOf } from './message-of.ts';

@@ -65,6 +65,7 @@ export type { EndpointUnreachable } from './asap/endpoint-unreachable.ts';
 export type { HandleResolution, HandleResolutionResponse } from './asap/handle-resolution.ts';
 export type { Registration, RegistrationResponse } from './asap/registration.ts';
 export type { ServerAnnounce } from './asap/server-announce.ts';
+export type { AdmissionNotice, RequestRefusal, SessionTerms } from './asap/admission-notice.ts';
 export * from './asap/commit-notice.ts';
 export * from './asap/failure-notice.ts';
 export * from './asap/session-notice.ts';

@@ -53,6 +53,7 @@ export class ControlChannel {
   readonly #allLimit: RateLimit | undefined;
   readonly #badLimit: RateLimit;
   #profile: Profile;
+  #isNextFree = false;
 
   constructor(association: Sender, handler: ControlChannelHandler, options: ControlChannelOptions) {
     this.#association = association;
@@ -73,9 +74,16 @@ export class ControlChannel {
     return { payloadProtocolId: PayloadProtocol.asap, streamId: 0, data: encodeAsap(message, this.#profile) };
   }
 
+  /** Each application message allows one control message beyond the rate limit, since the next one may have other terms. */
+  onApplicationMessage(): void {
+    this.#isNextFree = true;
+  }
+
   /** Handles a message with ASAP's payload protocol identifier. */
   receive({ data }: Message): void {
-    if (this.#allLimit?.take() === false) {
+    const isFree = this.#isNextFree;
+    this.#isNextFree = false;
+    if (!isFree && this.#allLimit?.take() === false) {
       this.#flooded('control messages');
       return;
     }

@@ -32,6 +32,11 @@ export class Outbox {
     return this.#messages[this.#first];
   }
 
+  /** @param position the number of messages before it */
+  at(position: number): Message | undefined {
+    return position < 0 ? undefined : this.#messages[this.#first + position];
+  }
+
   toArray(): readonly Message[] {
     return this.#messages.slice(this.#first);
   }
@@ -77,9 +82,11 @@ export class Outbox {
 
   remove(message: Message): void {
     const position = this.positionOf(message);
-    if (position === undefined) return;
-    this.#messages.splice(this.#first + position, 1);
-    this.#sizeBytes -= message.data.length;
+    if (position === 0) this.shift();
+    else if (position !== undefined) {
+      this.#messages.splice(this.#first + position, 1);
+      this.#sizeBytes -= message.data.length;
+    }
   }
 
   /** Removes and returns all messages. */

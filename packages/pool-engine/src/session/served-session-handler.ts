@@ -1,3 +1,4 @@
+import type { SessionTerms } from '@rserpool/wire';
 import type { Message } from '../port/association.ts';
 import type { DownReason } from '../port/channel.ts';
 import type { CookieOrigin, CookieRefusal, StateParts } from './cookies/cookie-seal.ts';
@@ -27,6 +28,8 @@ export interface ServedSessionHandler {
   onSealFailed?(thrown: unknown): void;
   /** An application message; ASAP's messages are handled internally. */
   onMessage(message: Message): void;
+  /** The terms of the following messages on stream 0. */
+  onTerms?(terms: SessionTerms): void;
   /** How many of the last messages the application has not taken yet. Default: 0. */
   unreadCount?(): number;
   /** The user resends or reports the unread messages, so the application must not read them. This can come inside a call of the session. */

@@ -16,6 +16,8 @@ export interface ServedSessionOptions {
   readonly history?: CookieHistory;
   /** With commits: tells users that they can resume from any earlier cookie, so do not set `history` too. Default: false. */
   readonly resumable?: boolean;
+  /** Tells users that the handler has `onTerms`, and so may refuse requests. Default: false. */
+  readonly readsTerms?: boolean;
   /**
    * Elements for a failover, best first, sent when the session starts (RFC 5352 section 3.9). Default: no business
    * card. RSPLIB ignores it.

@@ -12,8 +12,12 @@ export class LabelCounter<Value extends string | number> {
   }
 
   readonly count = (value: Value): void => {
-    this.#counts.set(value, (this.#counts.get(value) ?? 0) + 1);
+    this.add(value, 1);
   };
+
+  add(value: Value, count: number): void {
+    this.#counts.set(value, (this.#counts.get(value) ?? 0) + count);
+  }
 
   /** @param labels further labels of each sample */
   readonly samples = (labels: MetricLabels = {}): Sample[] =>

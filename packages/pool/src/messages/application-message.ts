@@ -1,6 +1,7 @@
 import { messageOverheadBytes } from '@rserpool/pool-engine';
 import type { Association, Message } from '@rserpool/pool-engine';
 import { Inbox } from '@rserpool/runtime';
+import type { GateVerdict } from '@rserpool/runtime';
 import { copyMessageData } from '@rserpool/transport';
 import { textFromBytes } from '@rserpool/wire';
 import {
@@ -41,12 +42,14 @@ const incomingHighWaterBytes = 1_048_576;
 export function incomingMessages(
   source: Pick<Association, 'pause' | 'resume'>,
   processingTimeoutMs?: number,
+  gate?: (message: ApplicationMessage) => GateVerdict,
 ): Inbox<ApplicationMessage> {
   return new Inbox({
     costOf: ({ data }) => Math.max(1 / incomingHighWater, data.length / incomingHighWaterBytes),
     highWater: 1,
     source,
     processingTimeoutMs,
+    gate,
   });
 }
 

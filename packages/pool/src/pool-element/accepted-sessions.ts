@@ -1,6 +1,7 @@
 import { SharedPlaces } from '@rserpool/pool-engine';
 import type { Host } from '@rserpool/pool-engine';
 import { nextTurn } from '@rserpool/runtime';
+import type { SessionRoom } from './admission/session-room.ts';
 import type { ServedSession } from './served-session.ts';
 import { limitClosing } from './session-drain.ts';
 
@@ -14,15 +15,19 @@ export class AcceptedSessions {
   /** A connection outlasts the event 'end' while its client waits for the outcome of a close. */
   readonly #connected = new Set<ServedSession>();
   readonly #served: SharedPlaces;
+  readonly #room: SessionRoom | undefined;
   readonly #rejected = new SharedPlaces(roomForRejections, 'rejections');
 
-  constructor(served: SharedPlaces) {
+  /** @param room undefined if a protocol on top of the sessions controls its own load */
+  constructor(served: SharedPlaces, room: SessionRoom | undefined) {
     this.#served = served;
+    this.#room = room;
   }
 
   /** @returns why the server has no room for a session from this address */
   refusalOf(address: string): string | undefined {
-    return this.#served.refusalOf(address);
+    const placeRefusal = this.#served.refusalOf(address);
+    return this.#room === undefined ? placeRefusal : this.#room.refusal(placeRefusal);
   }
 
   addServed(session: ServedSession, address: string): void {

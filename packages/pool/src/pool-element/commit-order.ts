@@ -5,7 +5,7 @@ import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 export class CommitOrder {
   /** Counted from 1. Weak, so that a server that never commits does not keep its messages. */
   readonly #positions = new WeakMap<ApplicationMessage, number>();
-  #receivedCount = 0;
+  #takenCount = 0;
   #committedCount = 0;
 
   /** The messages that the application has committed, even if the session had ended by then. */
@@ -13,8 +13,8 @@ export class CommitOrder {
     return this.#committedCount;
   }
 
-  onReceived(message: ApplicationMessage): void {
-    this.#positions.set(message, ++this.#receivedCount);
+  onTaken(message: ApplicationMessage): void {
+    this.#positions.set(message, ++this.#takenCount);
   }
 
   onCommitted(count: number): void {

@@ -1,7 +1,7 @@
 import { servedSessionDefaults } from '@rserpool/pool-engine';
 import type { Association, CookieSeal, DownReason, Message, StateParts, Timer } from '@rserpool/pool-engine';
 import { ServedCommitSession } from '@rserpool/pool-engine/internal';
-import { AsyncContext, type Inbox } from '@rserpool/runtime';
+import { AsyncContext, type GateVerdict, type Inbox } from '@rserpool/runtime';
 import type { SessionFailure } from '@rserpool/wire';
 import { formatThrown } from '../format-thrown.ts';
 import { applicationMessage, incomingMessages, outgoingMessage } from '../messages/application-message.ts';
@@ -13,6 +13,7 @@ import type { Checks } from '../options/check-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { deferred } from '../waiting.ts';
 import type { Deferred } from '../waiting.ts';
+import { SessionAdmission } from './admission/session-admission.ts';
 import { Batches } from './batches.ts';
 import { CommitOrder } from './commit-order.ts';
 import { MissingStateKeyError } from './missing-state-key.ts';
@@ -26,7 +27,6 @@ import { endReasonOf } from './serving-mode.ts';
 import type { ServingMode, SessionParts } from './serving-mode.ts';
 import type { UncommittedCause } from './session-log.ts';
 import type { CommitBacklog } from './session-metrics.ts';
-import { yieldingReader } from './yielding-reader.ts';
 
 /** After `serve` has returned, other code may still start a loop or commit. The warning waits this long for that. */
 const abandonedAfterMs = 5_000;
@@ -45,6 +45,7 @@ export class CommitServing implements ServingMode {
   readonly inbox: Inbox<ApplicationMessage>;
   readonly #session: SessionParts;
   readonly #order = new CommitOrder();
+  readonly #admission: SessionAdmission;
   readonly #closed = deferred<ServedSessionClosed>();
   /** What the application has sent after the engine's end. */
   readonly #unsent: Message[] = [];
@@ -53,6 +54,7 @@ export class CommitServing implements ServingMode {
   /** Set when the session begins. Resolves when `serve` has returned. */
   #served: Promise<void> | undefined;
   #isServing = false;
+  /** Refused requests, and the unread messages at the end. */
   #droppedCount = 0;
   /** The messages whose commit was sent. */
   #committedCount = 0;
@@ -88,12 +90,15 @@ export class CommitServing implements ServingMode {
       onResealFailed: (thrown) => session.log.write('error', 'cookies threw', formatThrown(thrown)),
       onMessage: (received) => {
         const message = applicationMessage(received);
-        if (this.#backlogCount === 0) this.#backlogSinceMs = session.settings.host.nowMs();
-        this.#order.onReceived(message);
+        const nowMs = session.settings.host.nowMs();
+        if (this.#backlogCount === 0) this.#backlogSinceMs = nowMs;
+        this.#admission.onArrival(message, nowMs);
         this.inbox.push(message);
+        this.engine.checkIdle(); // it may have been refused
         if (!this.#isServing) this.#watchForAbandoned();
       },
       isIdle: () => this.#backlogCount === 0 && (this.inbox.hasPendingRead || !this.#isServing),
+      onTerms: (terms) => this.#admission.onTerms(terms),
       onMessagesEnded: () => {
         this.#endReason = 'closed';
         this.inbox.end();
@@ -102,7 +107,17 @@ export class CommitServing implements ServingMode {
       onWritable: () => this.#releaseSenders(),
       onDown: (reason, undelivered) => this.#onDown(reason, undelivered),
     });
-    this.inbox = incomingMessages(this.engine);
+    this.inbox = incomingMessages(this.engine, undefined, (message) => this.#judge(message));
+    this.#admission = new SessionAdmission(session.settings, {
+      hasCommits: true,
+      canNotify: () => !this.engine.hasEnded,
+      notify: (notice) => this.engine.notify(notice),
+      isInBatch: () => (this.#batches?.withheldCount ?? 0) > 0,
+      retry: () => {
+        this.inbox.retry();
+        this.engine.checkIdle();
+      },
+    });
   }
 
   get endReason(): ServedSessionEndReason | undefined {
@@ -123,6 +138,7 @@ export class CommitServing implements ServingMode {
     this.#serve = serve;
     await this.#session.ended.promise;
     await this.#served;
+    this.#admission.onAllFinished(true);
   }
 
   carry(): never {
@@ -130,9 +146,13 @@ export class CommitServing implements ServingMode {
   }
 
   reader(): AsyncIterator<ApplicationMessage, undefined> {
-    const { settings, events } = this.#session;
-    const messages = this.inbox.reader(() => events.replay());
-    return yieldingReader(settings.host, {
+    const { events } = this.#session;
+    const messages = this.inbox.reader(() => {
+      this.#admission.onRead();
+      events.replay();
+    });
+    return {
+      ...messages,
       next: () => {
         const result = messages.next();
         this.engine.checkIdle();
@@ -143,7 +163,7 @@ export class CommitServing implements ServingMode {
         this.#watchForAbandoned();
         return result;
       },
-    });
+    };
   }
 
   batches(options: BatchOptions): AsyncIterable<ApplicationMessage[]> {
@@ -202,8 +222,10 @@ export class CommitServing implements ServingMode {
       );
     }
     const replyMessage = reply === undefined ? undefined : outgoingMessage(reply, {}, 'reply');
-    this.#sendCommit(messages.length, checked, replyMessage);
+    const nowMs = this.#session.settings.host.nowMs();
+    this.#sendCommit(messages.length, checked, replyMessage, nowMs);
     this.#order.onCommitted(messages.length);
+    this.#admission.onFinished(this.#order.committedCount, nowMs);
     if (state !== undefined) this.#session.restored.onSaved();
     return this.engine.isCongested && !this.engine.hasEnded ? this.#waitForRoom() : Promise.resolve();
   }
@@ -272,6 +294,13 @@ export class CommitServing implements ServingMode {
     return this.#closeCause ?? 'close';
   }
 
+  #judge(message: ApplicationMessage): GateVerdict {
+    const verdict = this.#admission.judge(message);
+    if (verdict === 'take') this.#order.onTaken(message);
+    else if (verdict === 'skip') this.#droppedCount++;
+    return verdict;
+  }
+
   #begin(): void {
     const { events } = this.#session;
     events.context.run(() => {
@@ -308,12 +337,17 @@ export class CommitServing implements ServingMode {
     });
   }
 
-  #sendCommit(count: number, state: Uint8Array | StateParts | undefined, reply: Message | undefined): void {
+  #sendCommit(
+    count: number,
+    state: Uint8Array | StateParts | undefined,
+    reply: Message | undefined,
+    nowMs: number,
+  ): void {
     const result = sendState(state, () => this.engine.commit(count, { state, reply }));
     if (result !== 'sent') return;
-    const { host, metrics } = this.#session.settings;
+    const { metrics } = this.#session.settings;
     this.#committedCount += count;
-    this.#backlogSinceMs = host.nowMs();
+    this.#backlogSinceMs = nowMs;
     if (metrics !== undefined) metrics.commitCount++;
     this.engine.checkIdle();
   }
@@ -334,6 +368,7 @@ export class CommitServing implements ServingMode {
   #endLoop(reason: ServedSessionEndReason): void {
     this.#endReason = reason;
     this.#droppedCount += this.inbox.unreadCount;
+    this.#admission.onUnreadDropped();
     this.inbox.clear();
     this.inbox.end();
   }

@@ -9,6 +9,7 @@ import { checkedState, isBytes, sendState } from '../messages/state-parts.ts';
 import type { SavedState } from '../messages/state-parts.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { deferred, waitAtMost } from '../waiting.ts';
+import { SessionAdmission } from './admission/session-admission.ts';
 import { MissingStateKeyError } from './missing-state-key.ts';
 import type { ServedSessionClosed, ServedSessionEndReason } from './served-session-types.ts';
 import { endReasonOf } from './serving-mode.ts';
@@ -34,6 +35,7 @@ export class PlainServing implements ServingMode {
   readonly #session: SessionParts;
   readonly #application: Application;
   readonly #sending: SendQueue;
+  readonly #admission: SessionAdmission;
   /** Resolves when `serve` has returned, or an ended session is aborted. */
   readonly #workOver = deferred();
   /** What the application has sent after its own `close` or `abort`. */
@@ -50,7 +52,17 @@ export class PlainServing implements ServingMode {
     this.#session = session;
     this.#application = application;
     this.engine = new ServedSessionEngine(association, session.settings, () => this.#engineHandler());
-    this.inbox = incomingMessages(this.engine, session.settings.processingTimeoutMs);
+    const { processingTimeoutMs } = session.settings;
+    this.inbox = incomingMessages(this.engine, processingTimeoutMs, (message) =>
+      this.#admission.judge(message),
+    );
+    this.#admission = new SessionAdmission(session.settings, {
+      hasCommits: false,
+      canNotify: () => this.engine.canNotify,
+      notify: (notice) => this.engine.notify(notice),
+      isInBatch: () => false,
+      retry: () => this.inbox.retry(),
+    });
     this.#sending = new SendQueue((message) => {
       if (this.engine.localEnd === undefined) return this.engine.send(message) ? 'sent' : 'wait';
       this.#unsent.push(message);
@@ -74,6 +86,7 @@ export class PlainServing implements ServingMode {
   reader(): AsyncIterator<ApplicationMessage, undefined> {
     return this.inbox.reader(() => {
       if (this.#lastSend === 'since-last-read') this.#lastSend = 'before-last-read';
+      this.#admission.onRead();
       this.engine.noteFinished();
       this.#session.events.replay();
     });
@@ -81,6 +94,7 @@ export class PlainServing implements ServingMode {
 
   send(message: Message): Promise<void> {
     if (this.engine.localEnd !== undefined) this.engine.withholdLateState();
+    this.#admission.onAllFinished();
     const phase = this.#phase;
     if (!this.#session.over.signal.aborted && phase.name !== 'ended') this.#lastSend = 'since-last-read';
     if (phase.name !== 'ending') return this.#sending.send(message);
@@ -172,6 +186,7 @@ export class PlainServing implements ServingMode {
     }
     this.#workOver.resolve();
     await this.#session.ended.promise;
+    this.#admission.onAllFinished(true);
     const { readCount, unreadCount, isReading } = this.inbox;
     const wasProcessing = readCount > 0 && this.#lastSend !== 'since-last-read';
     if (outcome === 'cancelled' && this.endReason === 'closed' && wasProcessing)
@@ -215,12 +230,13 @@ export class PlainServing implements ServingMode {
         this.#session.restored.onRefused(reason);
       },
       onMessage: (message) => {
-        if (this.#layer === undefined) this.inbox.push(applicationMessage(message));
+        if (this.#layer === undefined) this.#queue(applicationMessage(message));
         else {
           this.#layer.onMessage(message);
           this.engine.noteFinished();
         }
       },
+      onTerms: (terms) => this.#admission.onTerms(terms),
       unreadCount: () => this.inbox.unreadCount,
       onUnreadReturned: () => this.#dropUnread(),
       isCutOff: () =>
@@ -240,6 +256,11 @@ export class PlainServing implements ServingMode {
       onDown: (reason, undelivered) => this.#onDown(reason, undelivered),
       onDisconnected: () => this.#session.disconnected.resolve(),
     };
+  }
+
+  #queue(message: ApplicationMessage): void {
+    this.#admission.onArrival(message, this.#session.settings.host.nowMs());
+    this.inbox.push(message);
   }
 
   #reportUnread(queuedCount: number): void {
@@ -277,6 +298,7 @@ export class PlainServing implements ServingMode {
     this.#droppedCount += this.inbox.unreadCount;
     const phase = this.#phase;
     if (phase.name !== 'open' && phase.reason === 'closed') phase.reason = 'closed-by-server'; // the loop does not get all messages after all
+    this.#admission.onUnreadDropped();
     this.inbox.clear();
   }
 
@@ -293,6 +315,7 @@ export class PlainServing implements ServingMode {
     const lateSends = new LateSends(this.inbox, undelivered, isGraceful ? 'graceful' : 'failed');
     this.#phase = { name: 'ending', reason, lateSends };
     this.#sending.end();
+    this.#admission.stopHolding();
     this.#session.down.resolve({ reason, undelivered });
     if (!isGraceful) abortSignal();
     const emit = (): void => {

@@ -20,6 +20,8 @@ import {
 import type { Given } from '../options/check-options.ts';
 import { registrarPlaces } from '../options/client-options.ts';
 import { AcceptedSessions, roomForRejections } from './accepted-sessions.ts';
+import { MessageLoad } from './admission/message-load.ts';
+import { SessionRoom } from './admission/session-room.ts';
 import { userAddressText } from './element-addresses.ts';
 import { listenForClients } from './element-listener.ts';
 import { elementSeal } from './element-seal.ts';
@@ -114,11 +116,15 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     const { maxSessions = defaultMaxSessions } = options;
     // A lower limit is the capacity of the application, which a single front end must be able to use.
     const { reserveSessions = maxSessions >= defaultMaxSessions } = options;
+    const load = new MessageLoad(network.host);
+    this.#metrics = new SessionMetrics(network.host, () => load.heldCount);
     this.#sessions = new AcceptedSessions(
       new SharedPlaces(maxSessions, 'sessions', reserveSessions ? 0 : maxSessions),
+      layer === plainSessions
+        ? new SessionRoom(network.host, load, this.#metrics, () => this.#servedCount)
+        : undefined,
     );
     this.#finishing = new FinishingSessions(options.processingTimeoutMs);
-    this.#metrics = new SessionMetrics(network.host);
     const elementId = (): number => this.#registration.state?.elementId ?? 0;
     this.#sessionOptions = {
       get elementId() {
@@ -130,6 +136,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       isDraining: () => this.#service.isDraining,
       isSick: () => this.#service.sickness !== undefined,
       metrics: this.#metrics,
+      load,
+      readsTerms: layer === plainSessions,
       // A stored token is an earlier cookie, which the history would refuse.
       ...(options.resumable !== true && { history: new CookieHistory() }),
       ...pick(options, ['profile', 'commits', 'resumable', 'idleTimeoutMs', 'processingTimeoutMs']),

@@ -12,6 +12,7 @@ import type { SessionFailure } from '@rserpool/wire';
 import type { ApplicationMessage } from '../messages/application-message.ts';
 import type { SavedState } from '../messages/state-parts.ts';
 import type { Deferred } from '../waiting.ts';
+import type { MessageLoad } from './admission/message-load.ts';
 import type { RestoredState } from './restored-state.ts';
 import type {
   BatchOptions,
@@ -25,6 +26,8 @@ import type { CommitBacklog, SessionMetrics } from './session-metrics.ts';
 
 /** @internal */
 export interface SessionSettings extends ServedSessionOptions {
+  /** Shared by the sessions of a server. Default: the session has its own. */
+  readonly load?: MessageLoad;
   readonly commits?: boolean;
   readonly processingTimeoutMs?: number;
   /** Whether the server is sending its clients away. */

@@ -23,15 +23,20 @@ export interface CommitBacklog {
 /** Counts what happens in the sessions of one server. @internal */
 export class SessionMetrics {
   readonly refusedStates = new LabelCounter('reason', refusedStateReasons);
+  readonly refusedRequests = new LabelCounter('reason', ['limit', 'too-late', 'backlog'] as const);
+  readonly rejectedSessions = new LabelCounter('reason', ['max-sessions', 'limit', 'memory'] as const);
   commitCount = 0;
   exceptionCount = 0;
   failedSessionCount = 0;
   readonly #host: Host;
+  readonly #countHeld: () => number;
   /** The longest wait for a commit among the sessions that have ended recently. */
   #endedWait = { lastedMs: 0, keptUntilMs: -Infinity };
 
-  constructor(host: Host) {
+  /** @param countHeld the sessions whose next message waits for room */
+  constructor(host: Host, countHeld: () => number) {
     this.#host = host;
+    this.#countHeld = countHeld;
   }
 
   onEndedWith({ sinceMs }: CommitBacklog): void {
@@ -70,6 +75,24 @@ export class SessionMetrics {
       'failed_sessions_total',
       'Sessions that it has ended for good with session.fail; only with the message API',
       () => this.failedSessionCount,
+    );
+    registry.add(
+      'counter',
+      'refused_requests_total',
+      "Requests that were refused as overloaded, by reason: its concurrency limit, an answer that would be too late, or the backlog that a session's client has seen; only with the message API",
+      this.refusedRequests.samples,
+    );
+    registry.add(
+      'counter',
+      'rejected_sessions_total',
+      'Sessions that it has sent to another server, by reason: maxSessions, its concurrency limit, or a full heap; only with the message API',
+      this.rejectedSessions.samples,
+    );
+    registry.add(
+      'gauge',
+      'held_sessions',
+      'Sessions whose next message of send waits for its concurrency limit; only with the message API',
+      this.#countHeld,
     );
     registry.add(
       'counter',

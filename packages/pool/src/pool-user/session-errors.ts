@@ -1,5 +1,5 @@
 import type { SessionClosed } from '@rserpool/pool-engine';
-import type { LossCause } from '@rserpool/pool-engine/internal';
+import type { LossCause, RefusalReason } from '@rserpool/pool-engine/internal';
 import { printable } from '@rserpool/wire';
 import type { SessionFailure } from '@rserpool/wire';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
@@ -51,6 +51,26 @@ export const lossCodes: Readonly<Partial<Record<LossCause, ErrorCode>>> = {
 export function requestGivenUp(what: string): RSerPoolError {
   const text = `${what}: the request has failed at 'maxDeliveryAttempts' servers in a row, or only the spared server was left, so it is not sent again; check the servers' logs. Lost connections and 'silenceTimeoutMs' count as failures too`;
   return new RSerPoolError(ErrorCode.gaveUp, text);
+}
+
+const refusalTexts = {
+  limit: 'the server is at its concurrency limit, because its answers have become too slow',
+  'too-late': "the request has waited for so long that the server's answer would come too late",
+  backlog: "the request would wait too long behind the session's earlier ones",
+} as const;
+
+/** Only a request that no server can have run is 'overloaded'. */
+export function requestRefused(what: string, reason: RefusalReason, wasSentBefore: boolean): RSerPoolError {
+  const text = `${what}: ${refusalTexts[reason]}`;
+  return wasSentBefore
+    ? new RSerPoolError(
+        ErrorCode.timeout,
+        `${text}; it was given up after a failover, so an earlier server may have run it`,
+      )
+    : new RSerPoolError(
+        ErrorCode.overloaded,
+        `${text}; it was not processed, so retry it later, or add servers`,
+      );
 }
 
 export function sessionClosed(what: string): RSerPoolError {

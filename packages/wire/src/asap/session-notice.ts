@@ -3,6 +3,8 @@ import { ByteWriter } from '../bytes/byte-writer.ts';
 import type { ErrorCause } from '../parameters/operation-error.ts';
 import { poolHandleFromBytes } from '../parameters/pool-handle.ts';
 import type { PoolHandle } from '../parameters/pool-handle.ts';
+import { causeOfAdmissionNotice, readAdmissionNotice } from './admission-notice.ts';
+import type { AdmissionNotice } from './admission-notice.ts';
 
 /*
  * Our extension of the control channel between a pool user and a pool element; docs/reference/formats/extensions.md has its rules. Each notice is a
@@ -41,6 +43,8 @@ export interface SessionWelcome {
   readonly extendedStates?: true;
   /** With `commits`: the element sends the notice Idle to a user that accepts it. */
   readonly idleNotices?: true;
+  /** The element reads the user's terms. One of 0.8.0 would abort a user that sends many. */
+  readonly readsTerms?: true;
 }
 
 const receiptStatuses = ['open', 'closing', 'closed', 'failed'] as const;
@@ -61,7 +65,7 @@ interface ClosingAck {
   readonly discardsUnread?: true;
 }
 
-export type SessionNotice = SessionHello | SessionWelcome | SessionReceipt | ClosingAck;
+export type SessionNotice = SessionHello | SessionWelcome | SessionReceipt | ClosingAck | AdmissionNotice;
 
 const causeCodes = { hello: 0x8050, welcome: 0x8051, receipt: 0x8052, 'closing-ack': 0x8053 } as const;
 const wantsReceiptsFlag = 1;
@@ -71,10 +75,13 @@ const acceptsEmptyCommitsFlag = 8;
 const resumableFlag = 16;
 const extendedStatesFlag = 32;
 const idleNoticesFlag = 64;
+const readsTermsFlag = 128;
 const discardsUnreadFlag = 1;
 const readCountBytes = 12;
 
 export function causeOfNotice(notice: SessionNotice): ErrorCause {
+  if (notice.type === 'terms' || notice.type === 'refusal' || notice.type === 'hold')
+    return causeOfAdmissionNotice(notice);
   const writer = new ByteWriter();
   if (notice.type === 'hello' || notice.type === 'welcome') {
     writer.u32(greetingFlags(notice));
@@ -97,7 +104,12 @@ function greetingFlags(notice: SessionHello | SessionWelcome): number {
     (notice.commits === true ? commitsFlag : 0) |
     (notice.extendedStates === true ? extendedStatesFlag : 0) |
     (notice.idleNotices === true ? idleNoticesFlag : 0);
-  if (notice.type === 'welcome') return shared | (notice.resumable === true ? resumableFlag : 0);
+  if (notice.type === 'welcome')
+    return (
+      shared |
+      (notice.resumable === true ? resumableFlag : 0) |
+      (notice.readsTerms === true ? readsTermsFlag : 0)
+    );
   return (
     shared |
     (notice.wantsReceipts ? wantsReceiptsFlag : 0) |
@@ -130,6 +142,7 @@ function readNotice(code: number, reader: ByteReader): SessionNotice | undefined
       return {
         type: 'welcome',
         ...((flags & resumableFlag) !== 0 && { resumable: true }),
+        ...((flags & readsTermsFlag) !== 0 && { readsTerms: true }),
         ...readGreeting(flags, reader),
       };
     }
@@ -140,7 +153,7 @@ function readNotice(code: number, reader: ByteReader): SessionNotice | undefined
       return { type: 'closing-ack', ...((flags & discardsUnreadFlag) !== 0 && { discardsUnread: true }) };
     }
     default:
-      return undefined;
+      return readAdmissionNotice(code, reader);
   }
 }
 

@@ -92,7 +92,8 @@ const greetingProblems: Readonly<Partial<Record<LinkEnd, string>>> = {
   'no-parts':
     "the session's state is in parts, which the last server cannot restore with 'commits', since it runs 0.8.0; upgrade that server",
   'state-refused': stateRefusedText,
-  rejected: "the last server was full or draining; add servers, or raise their 'maxSessions'",
+  rejected:
+    "the last server was full or draining; add servers, or raise their 'maxSessions' or their heap. The server's log says why",
 };
 
 /** @param isPoolKnown whether a server has agreed before. The pool then has commits, so a silent server is only slow. */

@@ -3,6 +3,7 @@ import type {
   AsapError,
   AsapMessage,
   BusinessCard,
+  RequestRefusal,
   SessionCommit,
   SessionFailure,
   SessionHello,
@@ -27,6 +28,8 @@ import {
   noticeMessage,
 } from '../session-notices.ts';
 import type { SessionEngineOptions } from '../session-options.ts';
+import { TermsSender } from '../terms-sender.ts';
+import type { MessageTerms } from '../terms-sender.ts';
 import { commitNoticeMessage, noticeOf } from './commit-message.ts';
 
 /** A commit of which all parts have arrived. */
@@ -79,6 +82,9 @@ export interface CommitLinkOwner {
   onCommit(commit: Commit): void;
   /** The server's application waits for the next message. */
   onIdle(): void;
+  onRefusal(refusal: RequestRefusal): void;
+  /** The server holds the oldest uncommitted message back, because it is overloaded. */
+  onHold(): void;
   /** A message that belongs to no commit. */
   onMessage(message: Message): void;
   /** The server has ended the session for good. The link then ends too. */
@@ -118,6 +124,7 @@ export class CommitLink implements AssociationHandler {
   readonly #start: LinkStart;
   readonly #owner: CommitLinkOwner;
   readonly #control: ControlChannel;
+  readonly #terms = new TermsSender((notice) => this.#control.send(noticeMessage(notice)));
   /** Limits the wait for the Welcome, then for the confirmation of a token, and later for the close that follows the server's final receipt. */
   #timer: Timer;
   #state: State = { name: 'greeting' };
@@ -177,7 +184,8 @@ export class CommitLink implements AssociationHandler {
     return this.#state.name === 'open' && !this.#isCongested;
   }
 
-  send(message: Message): void {
+  send(message: Message, terms: MessageTerms): void {
+    this.#terms.announce(message, terms);
     this.#isCongested = !this.association.send(message);
   }
 
@@ -269,6 +277,8 @@ export class CommitLink implements AssociationHandler {
     else if (this.#isGreeting || this.#partial !== undefined) this.#onUnexpected();
     else if (notice?.type === 'commit') this.#collect(notice);
     else if (notice?.type === 'idle') this.#owner.onIdle();
+    else if (notice?.type === 'refusal') this.#owner.onRefusal(notice);
+    else if (notice?.type === 'hold') this.#owner.onHold();
     else if (notice?.type === 'receipt') this.#onReceipt(notice, failureOf(message));
     else this.#onUnexpected();
   }
@@ -283,6 +293,7 @@ export class CommitLink implements AssociationHandler {
     const { hello, cookie, isResuming } = this.#start;
     const hasParts = cookie !== undefined && decodeParted(cookie) !== undefined;
     this.#timer.cancel();
+    this.#terms.onWelcome(welcome);
     if (!isWantedElement(hello, welcome)) {
       logWrongPool(host, poolHandle, this.element.elementId, welcome);
       this.leave('wrong-pool');

@@ -1,9 +1,11 @@
+import type { RequestRefusal } from '@rserpool/wire';
 import { messageOverheadBytes } from '../../port/association.ts';
 import type { Message } from '../../port/association.ts';
 import { Outbox } from '../outbox.ts';
 import type { SessionRequest } from '../plain/request-queue.ts';
 import type { QueueLimits } from '../plain/sent-messages.ts';
 import type { PositionedMessage, SessionPosition } from '../session-handler.ts';
+import type { MessageTerms } from '../terms-sender.ts';
 
 /** The messages and requests that the client's state does not include yet, in the order in which the application sent them. */
 export class CommitLog {
@@ -17,6 +19,10 @@ export class CommitLog {
   /** Requests that were given up after they had been sent. They keep their places until the session leaves the server. */
   readonly #withdrawn = new Set<Message>();
   #countBeforeWithdrawn = Infinity;
+  /** The messages that the current server has committed or refused. */
+  #settledCount = 0;
+  /** Requests that an earlier server has had. */
+  readonly #resent = new WeakSet<Message>();
 
   constructor(limits: QueueLimits) {
     this.#limits = limits;
@@ -55,6 +61,11 @@ export class CommitLog {
     if (request !== undefined) this.#requests.set(message, request);
   }
 
+  /** Undefined unless the message is a request. */
+  termsOf(message: Message): MessageTerms | undefined {
+    return this.#requests.get(message)?.terms;
+  }
+
   /** Returns the next message for the current server, and counts it as sent. */
   takeUnsent(): Message | undefined {
     const message = this.#unsent.shift();
@@ -71,7 +82,28 @@ export class CommitLog {
       this.#requests.delete(message);
     }
     this.#countBeforeWithdrawn -= count;
+    this.#settledCount += count;
     return requests;
+  }
+
+  /**
+   * Removes a request that the current server has refused, and tells its caller. A server refuses in order, and commits only earlier
+   * messages before that, so all settled messages precede this one.
+   * @returns false if the message is no request, or is not at that server
+   */
+  refuse({ messageNumber, reason }: RequestRefusal): boolean {
+    const position = messageNumber - 1 - this.#settledCount;
+    const message = this.#sent.at(position);
+    if (message === undefined) return false;
+    const request = this.#requests.get(message);
+    if (request?.terms === undefined && !this.#withdrawn.delete(message)) return false;
+    this.#requests.delete(message);
+    this.#sent.remove(message);
+    this.#settledCount++;
+    if (position < this.#countBeforeWithdrawn) this.#countBeforeWithdrawn--;
+    else if (request === undefined) this.#findFirstWithdrawn();
+    request?.onRefused?.(reason, this.#resent.has(message));
+    return true;
   }
 
   /** Keeps a request out of the state. @returns false if it is already committed or withdrawn */
@@ -88,7 +120,10 @@ export class CommitLog {
 
   /** The next server gets all messages again, except for withdrawn requests. */
   rewind(): void {
-    this.#unsent.prepend(this.#sent.takeAll().filter((message) => !this.#withdrawn.has(message)));
+    const messages = this.#sent.takeAll().filter((message) => !this.#withdrawn.has(message));
+    for (const message of messages) if (this.#requests.has(message)) this.#resent.add(message);
+    this.#unsent.prepend(messages);
+    this.#settledCount = 0;
     this.#withdrawn.clear();
     this.#countBeforeWithdrawn = Infinity;
   }
@@ -99,5 +134,10 @@ export class CommitLog {
     const messages = this.#unsent.takeAll().filter((message) => !this.#requests.has(message));
     this.#requests.clear();
     return messages;
+  }
+
+  #findFirstWithdrawn(): void {
+    const position = this.#sent.toArray().findIndex((message) => this.#withdrawn.has(message));
+    this.#countBeforeWithdrawn = position < 0 ? Infinity : position;
   }
 }

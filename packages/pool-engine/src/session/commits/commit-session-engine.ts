@@ -1,4 +1,4 @@
-import type { SessionFailure } from '@rserpool/wire';
+import type { RequestRefusal, SessionFailure } from '@rserpool/wire';
 import type { Message, NetworkPath, ProgressDirection } from '../../port/association.ts';
 import type { Timer } from '../../port/host.ts';
 import { TransportError } from '../../port/transport-error.ts';
@@ -23,6 +23,7 @@ import { helloFor } from '../session-notices.ts';
 import { sessionDefaults } from '../session-options.ts';
 import type { SessionEngineOptions } from '../session-options.ts';
 import { SilenceWatchdog, bulkBytes } from '../silence-watchdog.ts';
+import type { MessageTerms } from '../terms-sender.ts';
 import { CloseSearchLimit } from './close-search-limit.ts';
 import {
   commitProblems,
@@ -93,6 +94,8 @@ export class CommitSessionEngine {
   readonly #losses: CommitLosses;
   readonly #closeSearchLimit: CloseSearchLimit;
   readonly #refusals: StateRefusals;
+  /** Of the messages that are no requests. */
+  readonly #sendTerms: MessageTerms;
   readonly #silenceWatchdog: SilenceWatchdog;
   readonly #commitWatchdog: SilenceWatchdog;
   #closeWatchdog: CloseWatchdog | undefined;
@@ -126,6 +129,7 @@ export class CommitSessionEngine {
     this.cookie = new CookieStore(host, maxCookieBytes);
     this.#log = new CommitLog(this.#options);
     this.#log.position = saved?.position;
+    this.#sendTerms = { kind: 'message', timeoutMs: Math.min(commitTimeoutMs, silenceTimeoutMs) };
     this.#isResuming = saved !== undefined;
     if (saved?.cookie !== undefined && !this.cookie.store(saved.cookie))
       throw new TransportError('invalid-argument', `the saved cookie has more than ${maxCookieBytes} bytes`);
@@ -329,6 +333,8 @@ export class CommitSessionEngine {
       onIdle: () => this.#losses.onIdle(),
       onAgreed: () => this.#onAgreed(link),
       onCommit: (commit) => this.#onCommit(link, commit),
+      onRefusal: (refusal) => this.#onRefusal(link, refusal),
+      onHold: () => this.#excuseServer(),
       onMessage: (message) => this.#onMessage(message),
       onFailure: (failure) => this.#onFailure(failure),
       onBusinessCard: (card, isFirst) => {
@@ -414,6 +420,23 @@ export class CommitSessionEngine {
   #onEmptyCommit(link: CommitLink, cookie: Uint8Array | undefined): void {
     const isValid = cookie === undefined ? this.cookie.state !== undefined : this.cookie.replace(cookie);
     if (!isValid) link.leave('misbehaved');
+  }
+
+  #onRefusal(link: CommitLink, refusal: RequestRefusal): void {
+    if (!this.#log.refuse(refusal)) {
+      link.leave('misbehaved');
+      return;
+    }
+    this.#excuseServer();
+    this.#notifyWritable();
+    this.#advance();
+  }
+
+  /** An overloaded server is not stuck, and leaving it would only repeat work. */
+  #excuseServer(): void {
+    this.#renewSearch();
+    this.#commitWatchdog.heard();
+    this.#silenceWatchdog.heard();
   }
 
   #onMessage(message: Message): void {
@@ -548,7 +571,7 @@ export class CommitSessionEngine {
     if (this.#log.countBeforeWithdrawn === 0) this.#activeLink?.leave(this.#withdrawalEnd);
     const link = this.#activeLink;
     for (let message; link?.canSend === true && (message = this.#log.takeUnsent()) !== undefined;) {
-      link.send(message);
+      link.send(message, this.#log.termsOf(message) ?? this.#sendTerms);
       this.#counts.messagesSent++;
       this.#counts.bytesSent += message.data.length;
     }

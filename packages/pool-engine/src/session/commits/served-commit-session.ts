@@ -1,10 +1,12 @@
 import { CauseCode, causeOfFailure, causeOfNotice } from '@rserpool/wire';
 import type {
+  AdmissionNotice,
   AsapError,
   AsapMessage,
   PoolElementParameter,
   SessionFailure,
   SessionHello,
+  SessionTerms,
   SessionWelcome,
 } from '@rserpool/wire';
 import { PayloadProtocol } from '../../port/association.ts';
@@ -38,6 +40,8 @@ export interface ServedCommitHandler extends Pick<
   isIdle?(): boolean;
   /** The seal threw when the client's cookie was to get the current key. The client keeps the cookie that it has. */
   onResealFailed?(thrown: unknown): void;
+  /** The terms of the following messages. */
+  onTerms?(terms: SessionTerms): void;
   /** The client is closing, and all its messages have arrived. It waits for their commits. */
   onMessagesEnded(): void;
   /** The client has all that was sent before `beginClose`. */
@@ -120,6 +124,7 @@ export class ServedCommitSession implements AssociationHandler {
       extendedStates: true,
       ...(handler.isIdle !== undefined && { idleNotices: true }),
       ...(resumable === true && { resumable }),
+      ...(options.readsTerms === true && { readsTerms: true }),
     };
   }
 
@@ -145,6 +150,13 @@ export class ServedCommitSession implements AssociationHandler {
     this.#greet(); // a broadcast to all sessions can precede the Hello
     this.#releaseCheckpoint();
     this.#transmit(message);
+  }
+
+  /** Tells the client of a refusal or a hold. */
+  notify(notice: AdmissionNotice): void {
+    if (this.hasEnded) return;
+    this.#control.send(noticeMessage(notice));
+    this.#idleNotices?.onCommit(); // the client ignores a notice that has crossed the request
   }
 
   /**
@@ -257,7 +269,9 @@ export class ServedCommitSession implements AssociationHandler {
     if (message.payloadProtocolId === PayloadProtocol.asap) this.#control.receive(message);
     else if (this.#state === 'greeting') this.#rejectPlainClient();
     else if (this.#state === 'restoring') this.abort();
-    else if (this.#state === 'open') {
+    else {
+      this.#control.onApplicationMessage();
+      if (this.#state !== 'open') return;
       this.#idleWatchdog.stop();
       this.#handler.onMessage(message);
     }
@@ -301,7 +315,8 @@ export class ServedCommitSession implements AssociationHandler {
     } else if (notice?.type === 'end-of-messages') {
       this.#stopReceiving('half-closed');
       this.#handler.onMessagesEnded();
-    } else this.#control.ignore(message);
+    } else if (notice?.type === 'terms') this.#handler.onTerms?.(notice);
+    else this.#control.ignore(message);
   }
 
   #greet(): void {

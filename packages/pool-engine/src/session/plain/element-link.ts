@@ -1,4 +1,4 @@
-import type { SessionHello, SessionReceipt, SessionWelcome } from '@rserpool/wire';
+import type { RequestRefusal, SessionHello, SessionReceipt, SessionWelcome } from '@rserpool/wire';
 import { PayloadProtocol } from '../../port/association.ts';
 import type { Message } from '../../port/association.ts';
 import type { ControlChannel } from '../control-channel.ts';
@@ -8,6 +8,7 @@ import { joinOffer } from '../cookies/parted-cookie-format.ts';
 import { SentMessages } from './sent-messages.ts';
 import type { QueueLimits, Unprocessed } from './sent-messages.ts';
 import { isWantedElement, noticeMessage } from '../session-notices.ts';
+import { TermsSender, noTerms } from '../terms-sender.ts';
 
 /** A session's connection to its current element. */
 export class ElementLink {
@@ -16,11 +17,15 @@ export class ElementLink {
   readonly openedAtMs: number;
   readonly #sender: OrderedSender;
   readonly #sent: SentMessages;
+  readonly #terms = new TermsSender((notice) => this.control.send(noticeMessage(notice)));
+  /** The number by which the element can refuse the last request. */
+  #requestNumber: number | undefined;
   #hello: SessionHello | undefined;
   /** The latest receipt with which the element ends the session. */
   #finalReceipt: SessionReceipt | undefined;
   #announcedEnd: 'closed' | 'aborted' | undefined;
   #messagesSent = 0;
+  #sentOnStreamZero = 0;
   /** The value of `messagesSent` after the last request, and after the last answered one. */
   #requestPosition = 0;
   #answeredPosition = 0;
@@ -87,16 +92,23 @@ export class ElementLink {
    * messages expects that, since it has not heard of the failover yet.
    * @returns false if the association is congested now @throws if it cannot carry the message
    */
-  send(message: Message): boolean {
+  send(message: Message, terms = noTerms): boolean {
+    if (this.#hello !== undefined && !this.isEnding) this.#terms.announce(message, terms);
     this.#congested = this.isEnding || !this.#sender.send(message);
+    if (message.streamId === 0) this.#sentOnStreamZero++;
     this.#sent.add(message);
     this.#messagesSent++;
     return !this.#congested;
   }
 
   /** The last message that was sent is a request. */
-  onRequestSent(): void {
+  onRequestSent({ streamId }: Message): void {
     this.#requestPosition = this.#messagesSent;
+    this.#requestNumber = streamId === 0 ? this.#sentOnStreamZero : undefined;
+  }
+
+  isOfLastRequest({ messageNumber }: RequestRefusal): boolean {
+    return messageNumber === this.#requestNumber;
   }
 
   onRequestAnswered(): void {
@@ -123,6 +135,7 @@ export class ElementLink {
   acceptWelcome(welcome: SessionWelcome): boolean {
     if (this.#hello === undefined) return true;
     this.#sent.onWelcome();
+    this.#terms.onWelcome(welcome);
     return isWantedElement(this.#hello, welcome);
   }
 

@@ -1,4 +1,5 @@
 import type {
+  AdmissionNotice,
   AsapError,
   AsapMessage,
   PoolElementParameter,
@@ -23,7 +24,7 @@ import { sameBytes } from '../cookies/sealed-cookie-format.ts';
 import type { ServedSessionHandler } from '../served-session-handler.ts';
 import { servedSessionDefaults } from '../served-session-options.ts';
 import type { ServedSessionOptions, ServedSessionSettings } from '../served-session-options.ts';
-import { logWrongClient, noticesOf } from '../session-notices.ts';
+import { logWrongClient, noticeMessage, noticesOf } from '../session-notices.ts';
 import { SilenceWatchdog } from '../silence-watchdog.ts';
 import { UserLink } from './user-link.ts';
 
@@ -92,6 +93,7 @@ export class ServedSession implements AssociationHandler {
       type: 'welcome',
       poolHandle: options.poolHandle,
       elementId: this.#options.elementId,
+      ...(options.readsTerms === true && { readsTerms: true as const }),
     } as const;
     this.#user = new UserLink(association, welcome, controlHandler, controlOptions);
     this.#receipts = new ReceiptSender(this.#user, () => this.#handler);
@@ -120,6 +122,11 @@ export class ServedSession implements AssociationHandler {
   /** Whether this side has begun a graceful close, whatever has become of it. */
   get wasClosedHere(): boolean {
     return this.#localEnd === 'closed' || this.#localEnd === 'rejected';
+  }
+
+  /** Whether {@link notify} reaches the user. */
+  get canNotify(): boolean {
+    return !this.#ended && this.#user.wantsReceipts;
   }
 
   get #ended(): boolean {
@@ -153,6 +160,11 @@ export class ServedSession implements AssociationHandler {
     }
     this.#receipts.onReplySent();
     return this.#user.send(message);
+  }
+
+  /** Tells the user that its request is refused. */
+  notify(notice: AdmissionNotice): void {
+    if (this.canNotify) this.#user.sendInOrder(noticeMessage(notice));
   }
 
   /** From now on, what is sent without room waits in this session, and not in the transport, which has a limit. The caller must set its own. */
@@ -321,6 +333,7 @@ export class ServedSession implements AssociationHandler {
       if (!this.#ended || this.awaitsOutcome) this.#user.control.receive(message);
       return;
     }
+    this.#user.control.onApplicationMessage();
     if (this.#ended) {
       this.#handler.onMessageDropped?.();
       return;
@@ -403,6 +416,7 @@ export class ServedSession implements AssociationHandler {
     if (notice === undefined)
       this.#options.host.log('info', 'user reports an error', { causes: message.causes });
     else if (notice.type === 'hello' && !this.#ended) this.#onHello(notice);
+    else if (notice.type === 'terms' && this.#options.readsTerms === true) this.#handler.onTerms?.(notice);
     else if (notice.type === 'closing-ack' && this.awaitsOutcome) {
       this.#receipts.setKeepsQueue(notice.discardsUnread === true);
       this.#onCloseAcknowledged();

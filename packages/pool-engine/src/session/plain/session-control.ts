@@ -1,4 +1,11 @@
-import type { AsapError, AsapMessage, BusinessCard, SessionFailure, SessionWelcome } from '@rserpool/wire';
+import type {
+  AsapError,
+  AsapMessage,
+  BusinessCard,
+  RequestRefusal,
+  SessionFailure,
+  SessionWelcome,
+} from '@rserpool/wire';
 import { asapMessages } from '@rserpool/wire';
 import { ControlChannel } from '../control-channel.ts';
 import { CookieStore } from '../cookies/cookie-store.ts';
@@ -24,6 +31,7 @@ export interface SessionControlOwner extends Pick<SessionHandler, 'onCookie' | '
   isClosing(): boolean;
   onRejected(link: ElementLink, rejection: Rejection): void;
   onCommitsRequired(link: ElementLink): void;
+  onRequestRefused(link: ElementLink, reason: RequestRefusal['reason']): void;
   /** The element has ended the session for good. */
   onFailure(link: ElementLink, failure: SessionFailure): void;
   /** The element has taken the sealed cookie for the state itself. */
@@ -131,6 +139,8 @@ export class SessionControl {
     for (const notice of notices) {
       if (notice.type === 'receipt') link.onReceipt(notice);
       if (notice.type === 'welcome') this.#onWelcome(link, notice);
+      if (notice.type === 'refusal' && link.isOfLastRequest(notice))
+        this.#owner.onRequestRefused(link, notice.reason);
     }
     const failure = failureOf(message);
     if (failure !== undefined) {

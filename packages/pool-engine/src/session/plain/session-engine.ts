@@ -35,6 +35,7 @@ import type {
 import { sessionDefaults } from '../session-options.ts';
 import type { SessionEngineOptions } from '../session-options.ts';
 import { SilenceWatchdog, bulkBytes } from '../silence-watchdog.ts';
+import type { MessageTerms } from '../terms-sender.ts';
 
 interface Departure {
   readonly reason: FailoverReason;
@@ -113,6 +114,13 @@ export class SessionEngine {
       onCommitsRequired: ({ connection }) => {
         if (!this.#wasServed) this.#search.markIncompatible(connection.element.elementId);
         handler.onCommitsRequired?.();
+      },
+      onRequestRefused: (link, reason) => {
+        this.#watchdog.heard();
+        this.#search.succeeded();
+        link.onRequestAnswered();
+        this.#requests.refuse(reason);
+        this.#flush(link);
       },
       onFailure: (link, failure) => {
         this.#failure = failure;
@@ -491,8 +499,8 @@ export class SessionEngine {
     return givenUp;
   }
 
-  #transmit(link: ElementLink, message: Message): boolean {
-    const uncongested = link.send(message);
+  #transmit(link: ElementLink, message: Message, terms?: MessageTerms): boolean {
+    const uncongested = link.send(message, terms);
     this.#counts.messagesSent++;
     this.#counts.bytesSent += message.data.length;
     return uncongested;
@@ -506,9 +514,9 @@ export class SessionEngine {
     const isDone = this.#phase === 'closing' && this.#outbox.length === 0;
     if (isDone && !link.isEnding) link.connection.association.close();
     if (this.#phase === 'open' && !link.congested)
-      this.#requests.sendNext((message) => {
-        this.#transmit(link, message);
-        link.onRequestSent();
+      this.#requests.sendNext(({ message, terms }) => {
+        this.#transmit(link, message, terms);
+        link.onRequestSent(message);
       });
     this.#watch();
   }
