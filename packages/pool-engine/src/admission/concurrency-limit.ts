@@ -1,19 +1,19 @@
-import { OverloadSigns, minLimit } from './overload-signs.ts';
+import { OverloadSigns } from './overload-signs.ts';
 import { RecentHandlers } from './recent-handlers.ts';
 import type { HandlerSample } from './recent-handlers.ts';
 
 /** The target latency, as a share of the callers' timeout: at first, at most while handlers are late, and its floor. */
-const targetShare = { first: 0.85, whileLate: 0.5, last: 1 / 6 };
+const targetShare = { first: 0.85, whileLate: 0.5, last: 1 / 5, sustained: 0.55 };
 /** The floor is also this multiple of the no-load latency, so that the resource is never idle. */
 const floorFactor = 1.4;
 /** By how many calls a rejection shortens the allowed queue, and an admission lengthens it. */
-const queueStep = { rejection: 0.9, admission: 0.02 };
+const queueStep = { rejection: 0.9, admission: 0.3 };
 /** Handlers that were found to be merely slow count as queueing again at this multiple of their latency. */
 const queuedFactor = 1.25;
 /** Callers that wait this many times longer than the others are not limited. */
 const patientFactor = 8;
 /** In timeouts: how long rejections need to halve that latency, how often the floor is probed, and when an overload is over. */
-const period = { halfLife: 2, probe: 2, calm: 2 };
+const period = { halfLife: 2, probe: 2, calm: 2, fresh: 2 };
 
 /**
  * An adaptive concurrency limit. There is none until {@link OverloadSigns} sees a queue.
@@ -35,14 +35,14 @@ export class ConcurrencyLimit {
   #rejectedAtMs = -Infinity;
   #probedAtMs = -Infinity;
 
-  /** Of the handlers that have lately ended. */
-  get latencyMs(): number {
-    return this.#recent.weightedLatencyMs;
+  /** How long the handlers take lately, or will take now that fewer run. */
+  latencyMs(running: number): number {
+    return Math.min(this.#recent.latencyMs, running / this.#recent.perMs);
   }
 
-  /** Whether a call was rejected within the last timeout. */
+  /** Whether a call was rejected within the last timeouts. */
   isRejecting(nowMs: number): boolean {
-    return nowMs - this.#rejectedAtMs < this.#recent.allowedMs;
+    return nowMs - this.#rejectedAtMs < period.calm * this.#recent.allowedMs;
   }
 
   /**
@@ -56,8 +56,12 @@ export class ConcurrencyLimit {
     const firstMs = targetShare.first * Math.max(recent.allowedMs, this.#loweredByMs > 0 ? 0 : allowedMs);
     const commonMs = Math.max(floorMs, firstMs - this.#loweredByMs);
     const targetMs = Math.min(commonMs, Math.max(mostShare * allowedMs, Math.min(floorMs, allowedMs)));
-    if (!this.#holdsFor(allowedMs, nowMs) || running < Math.max(minLimit, perMs * targetMs + 1)) {
-      this.#loweredByMs = Math.max(0, this.#loweredByMs - queueStep.admission / perMs);
+    if (!this.#holdsFor(running, allowedMs, nowMs) || running < perMs * targetMs + 1) {
+      const leastMs = Math.min(
+        this.#loweredByMs,
+        (targetShare.first - targetShare.sustained) * recent.allowedMs,
+      );
+      this.#loweredByMs = Math.max(leastMs, this.#loweredByMs - queueStep.admission / perMs);
       return true;
     }
     const elapsedMs = Math.min(nowMs - this.#rejectedAtMs, 1 / perMs);
@@ -75,33 +79,37 @@ export class ConcurrencyLimit {
 
   onHandlerEnd(sample: HandlerSample, nowMs: number): void {
     const recent = this.#recent;
-    recent.add(sample, nowMs);
-    const isCalm = nowMs - this.#rejectedAtMs > period.calm * recent.allowedMs;
+    const isCalm = !this.isRejecting(nowMs);
+    recent.add(sample, !isCalm, nowMs);
     if (recent.areLate) {
       const leastMs = (targetShare.first - targetShare.whileLate) * recent.allowedMs;
       this.#loweredByMs = Math.max(this.#loweredByMs, leastMs);
     } else if (isCalm) this.#loweredByMs = 0;
-    if (recent.areLate || recent.latencyMs > queuedFactor * this.#slowMs) this.#mode = 'applies';
+    if (recent.latencyMs > queuedFactor * this.#slowMs) this.#mode = 'applies';
     if (sample.isCutShort) return;
     this.#slowMs = Math.min(this.#slowMs, queuedFactor * recent.latencyMs);
-    if (!this.#signs.observe(sample, !isCalm, nowMs)) return;
-    this.#mode = 'lifted';
-    this.#slowMs = recent.latencyMs;
-    recent.forgetLateness();
+    if (this.#signs.observe(sample, !isCalm, nowMs)) {
+      this.#mode = 'lifted';
+      this.#slowMs = recent.latencyMs;
+    }
+    if (this.#mode === 'lifted' && sample.tookMs < sample.allowedMs) recent.forgetLateness();
   }
 
   get #floorMs(): number {
     const { allowedMs, usualMs, areLate } = this.#recent;
-    const noLoadMs = Math.max(usualMs, this.#slowMs);
-    const mostMs = Math.min((noLoadMs + allowedMs) / 2, (areLate ? targetShare.whileLate : 1) * allowedMs);
-    return Math.max(targetShare.last * allowedMs, Math.min(floorFactor * noLoadMs, mostMs));
+    const noLoadMs = areLate ? usualMs : Math.max(usualMs, this.#slowMs);
+    return Math.max(
+      targetShare.last * allowedMs,
+      Math.min(floorFactor * noLoadMs, Math.max(noLoadMs, (noLoadMs + allowedMs) / 2)),
+    );
   }
 
-  #holdsFor(allowedMs: number, nowMs: number): boolean {
+  #holdsFor(running: number, allowedMs: number, nowMs: number): boolean {
     const recent = this.#recent;
-    const isFresh = nowMs - recent.lastEndAtMs < Math.max(recent.allowedMs / 2, recent.weightedLatencyMs);
+    const isFresh =
+      nowMs - recent.lastEndAtMs < Math.max(recent.allowedMs / 2, period.fresh * recent.latencyMs);
     const isPatient = allowedMs > patientFactor * recent.allowedMs;
-    if (this.#mode === 'lifted' || !isFresh || isPatient) return false;
-    return this.#signs.showQueue || this.isRejecting(nowMs);
+    if ((this.#mode === 'lifted' && !recent.areLate) || !isFresh || isPatient) return false;
+    return this.#signs.showQueue(running) || this.isRejecting(nowMs);
   }
 }

@@ -1,16 +1,19 @@
-import { isLate } from './recent-handlers.ts';
 import type { HandlerSample, RecentHandlers } from './recent-handlers.ts';
 
 /** So many handlers make a sign of overload. */
 const evidence = 6;
+/** Fewer do if they are known to take longer than usual, and the next one would need this many timeouts. */
+const early = { evidence: 5, timeouts: 1 };
 /** By what factors the concurrency and the latency must have grown together, within so many timeouts. */
 const growth = { concurrency: 1.3, latency: 1.15, timeouts: 10 };
 /** Latencies between these multiples count as the same. */
 const sameLatency = { from: 0.85, to: 1.25 };
 /** The share of the concurrency that proves nothing is gained. A latency above half the timeout leaves less time to find that out. */
-const cut = { deep: 0.5, whileSlow: 0.9, slowLatencies: 1.25 };
+const cut = { deep: 0.35, whileSlow: 0.85, slowLatencies: 1.25 };
+/** Up to this multiple of the usual latency, nothing is left of a queue. */
+const usualFactor = 1.05;
 /** So few handlers do not queue behind each other. */
-export const minLimit = 2;
+const few = 2;
 
 interface Point {
   readonly concurrency: number;
@@ -33,8 +36,11 @@ export class OverloadSigns {
     this.#recent = recent;
   }
 
-  get showQueue(): boolean {
-    return this.#recent.count >= evidence && (this.#hasGrown || this.#recent.areLate);
+  showQueue(running: number): boolean {
+    const { count, perMs, allowedMs, usualMs, areLate } = this.#recent;
+    const isFarTooLong =
+      usualMs > 0 && count >= early.evidence && running / perMs > early.timeouts * allowedMs;
+    return isFarTooLong || (count >= evidence && (this.#hasGrown || areLate));
   }
 
   /**
@@ -47,9 +53,8 @@ export class OverloadSigns {
     this.#noteGrowth(point, sample.allowedMs);
     const change = latencyMs / this.#peak.latencyMs;
     const isSameLatency = change >= sameLatency.from && change <= sameLatency.to;
-    const mayBeSlow = isLimiting && !isLate(sample);
-    if (!mayBeSlow || !isSameLatency || concurrency > this.#peak.concurrency) this.#peak = point;
-    if (!mayBeSlow || !this.#isCutInVain(point, sample)) return false;
+    if (!isLimiting || !isSameLatency || concurrency > this.#peak.concurrency) this.#peak = point;
+    if (!isLimiting || !this.#isCutInVain(point, sample)) return false;
     this.#peak = point;
     return true;
   }
@@ -59,7 +64,7 @@ export class OverloadSigns {
       this.#recent.count <= 1 || point.atMs - this.#lowest.atMs > growth.timeouts * allowedMs;
     if (isOutdated || point.concurrency < this.#lowest.concurrency) this.#lowest = point;
     this.#hasGrown =
-      point.concurrency > growth.concurrency * this.#lowest.concurrency + minLimit &&
+      point.concurrency > growth.concurrency * this.#lowest.concurrency + few &&
       point.latencyMs > growth.latency * this.#lowest.latencyMs;
   }
 
@@ -69,7 +74,8 @@ export class OverloadSigns {
   ): boolean {
     const peak = this.#peak;
     const isSlow = latencyMs > allowedMs / 2;
-    const fewest = isSlow ? 2 * minLimit : minLimit;
+    if (isSlow && latencyMs < usualFactor * this.#recent.usualMs) return true;
+    const fewest = isSlow ? 2 * few : few;
     if (runningAtStart <= fewest && concurrency <= fewest + 1) return true;
     // By chance alone, the number of handlers varies by about its square root.
     const deepCut = Math.min(cut.deep * peak.concurrency, peak.concurrency - 2 * Math.sqrt(peak.concurrency));

@@ -1,11 +1,12 @@
 /** The throughput is counted over at least so many handlers, and this share of a timeout. */
-const throughputWindow = { handlers: 16, share: 1 / 4 };
+const throughputWindow = { handlers: 32, share: 1 / 4 };
 /** The latency is an average over this share of a timeout, and at least two handlers. */
 const latencyWindowShare = 1 / 8;
 /** Timeouts and usual latencies are averages of this many handlers. */
 const settingsWindow = 16;
+const leastEvenness = 0.5;
 /** By how many the late handlers must outnumber the others, and the most that is counted. */
-const lateLead = { evidence: 4, most: 8 };
+const lateLead = { evidence: 6, most: 8 };
 /** How long after its deadline a handler may get its signal, and end: a share of its timeout, up to a limit. */
 const signalDelay = { share: 1 / 10, mostMs: 250 };
 
@@ -33,7 +34,9 @@ export class RecentHandlers {
   allowedMs = 0;
   usualMs = 0;
   #elapsedMs = 0;
-  #latencySquare = 0;
+  /** Of the latency for each handler that was ahead, and of its square. */
+  #shareMs = 0;
+  #shareSquare = 0;
   #lateLead = 0;
 
   /** Most of them have outlived their callers. */
@@ -41,30 +44,28 @@ export class RecentHandlers {
     return this.#lateLead >= lateLead.evidence;
   }
 
-  /** The latency if long handlers weigh more, since they are the ones that become late. */
-  get weightedLatencyMs(): number {
-    return this.#latencySquare / Math.max(1, this.latencyMs);
-  }
-
-  /** The throughput, reduced as far as the latencies differ. */
+  /** The throughput, reduced as far as the latencies differ at the same concurrency, since the long ones become late. */
   get perMs(): number {
     const throughput = (this.count + 1) / Math.max(1, this.#elapsedMs);
-    return throughput * Math.min(1, this.latencyMs / this.weightedLatencyMs || 1);
+    return throughput * Math.max(leastEvenness, Math.min(1, this.#shareMs ** 2 / this.#shareSquare || 1));
   }
 
-  add(sample: HandlerSample, nowMs: number): void {
+  /** @param isLimiting a pause between handlers is the limit's doing */
+  add(sample: HandlerSample, isLimiting: boolean, nowMs: number): void {
     const { tookMs, allowedMs, usualMs = 0, runningAtStart } = sample;
     const gapMs = nowMs - this.lastEndAtMs;
     this.lastEndAtMs = nowMs;
     this.#lateLead = Math.max(0, Math.min(lateLead.most, this.#lateLead + (isLate(sample) ? 1 : -1)));
-    const wasIdle = gapMs > 1.1 * tookMs;
+    const wasIdle = gapMs > 1.1 * tookMs && !isLimiting;
     if (wasIdle) this.count = this.#elapsedMs = 0;
-    else this.#countEnd(gapMs, allowedMs);
+    else this.#countEnd(Math.min(gapMs, tookMs), allowedMs);
     const weight = Math.max(1 / (this.count + 1), Math.min(1 / 2, gapMs / (latencyWindowShare * allowedMs)));
     this.latencyMs += weight * (tookMs - this.latencyMs);
-    this.#latencySquare += weight * (tookMs * tookMs - this.#latencySquare);
     this.concurrency += weight * (runningAtStart - this.concurrency);
     const settingsWeight = 1 / Math.min(settingsWindow, this.count + 1);
+    const shareMs = tookMs / runningAtStart;
+    this.#shareMs += settingsWeight * (shareMs - this.#shareMs);
+    this.#shareSquare += settingsWeight * (shareMs ** 2 - this.#shareSquare);
     this.allowedMs += settingsWeight * (allowedMs - this.allowedMs);
     this.usualMs += settingsWeight * (usualMs - this.usualMs);
   }

@@ -26,6 +26,15 @@ export class SharedLimit {
     return running;
   }
 
+  get isEmpty(): boolean {
+    return this.#delayed.size === 0;
+  }
+
+  /** @returns the latency of the delayed operations, or undefined unless calls have lately been rejected */
+  overloadMs(nowMs: number): number | undefined {
+    return this.limit.isRejecting(nowMs) ? this.limit.latencyMs(this.running) : undefined;
+  }
+
   has(operation: Operation): boolean {
     return this.#delayed.size > 0 && this.#delayed.has(operation);
   }
@@ -36,7 +45,7 @@ export class SharedLimit {
   }
 
   admits(timeoutMs: number, nowMs: number, mostShare?: number): boolean {
-    for (const operation of this.#delayed) operation.forgetOverdue(nowMs);
+    for (const operation of this.#delayed) operation.waits.dropOverdue(nowMs);
     return this.limit.admits(this.running, timeoutMs, nowMs, mostShare);
   }
 }

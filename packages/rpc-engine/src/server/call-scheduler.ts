@@ -45,6 +45,8 @@ export interface ScheduledCall {
   readonly deadlineMs: number;
   /** It continues earlier work, or its caller has asked to wait without limit. It is not rejected for a queue that is merely long. */
   readonly isPatient?: boolean;
+  /** The application has given this call a timeout of its own. */
+  readonly isDeadlineFirm?: boolean;
   /** How long its caller lets the event loop stand. */
   readonly maxBlockMs?: number;
   /** @returns true if it cannot run for a reason of its own; it is then added again later */
@@ -261,7 +263,7 @@ export class CallScheduler implements AdmissionOwner {
         this.#startNext();
       });
     const room = this.rooms.take(load, call.maxBlockMs ?? Infinity, nowMs);
-    call.start(new Admission(this, room, call.deadlineMs - call.readyAtMs));
+    call.start(new Admission(this, room, call.deadlineMs - call.readyAtMs, call.isDeadlineFirm === true));
     this.rooms.onStarted(room);
   }
 

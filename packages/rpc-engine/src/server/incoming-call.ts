@@ -131,6 +131,10 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     return journal === true || continuesStream || (firm === true && left === undefined);
   }
 
+  get isDeadlineFirm(): boolean {
+    return this.head.firm === true;
+  }
+
   /** A third of the time after which the client takes a silent server for dead. */
   get maxBlockMs(): number {
     return this.#link.hello.workingMs;
@@ -284,6 +288,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   cancel(departure?: Departure, hasTimedOut = false): void {
     this.#tally.count(hasTimedOut ? 'timeout' : 'cancelled');
     this.#departure = departure;
+    if (hasTimedOut) this.#admission?.onCallerTimeout(this.host.nowMs() - this.#readyAtMs);
     if (this.journal?.isUnused === true && (departure?.items ?? 0) === 0) {
       this.journal.outcome = 'withdrawn';
       this.abandon({ code: callFailures.withdrawn, message: 'the call was aborted before its first step' });
@@ -358,7 +363,8 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     }
     if (this.head.firm !== true) this.#deadlineMs = Infinity;
     this.#work.beginStream(isPaced);
-    this.#admission?.onStream(this.head.firm === true || this.journal !== undefined);
+    this.#admission?.onStream();
+    if (this.journal !== undefined) this.#onSteps();
     this.#enter('streaming');
     if (this.#work.isLive) this.onMayBeQuiet();
     this.#session.onStream(this);

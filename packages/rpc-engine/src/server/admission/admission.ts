@@ -18,10 +18,15 @@ export interface AdmissionOwner {
 export class Admission {
   readonly #owner: AdmissionOwner;
   readonly #room: Room;
+  /** The application has given the call a timeout of its own. */
+  readonly #isDeadlineFirm: boolean;
   #wait: Wait | undefined;
+  #steps = 0;
+  #hasTimedOut = false;
 
   /** @param timeoutMs Infinity if the handler's duration says nothing about load */
-  constructor(owner: AdmissionOwner, room: Room, timeoutMs: number) {
+  constructor(owner: AdmissionOwner, room: Room, timeoutMs: number, isDeadlineFirm: boolean) {
+    this.#isDeadlineFirm = isDeadlineFirm;
     this.#owner = owner;
     this.#room = room;
     this.#wait = room.load.beginWait('handler', { timeoutMs, isAssumed: false }, room.takenAtMs);
@@ -31,14 +36,13 @@ export class Admission {
     return this.#room.takenAtMs;
   }
 
-  /** @param hasDeadline the caller's timeout also applies to a stream */
-  onStream(hasDeadline: boolean): void {
+  onStream(): void {
     const { load, takenAtMs } = this.#room;
     const usualMs = Math.min(streamPatienceMs, firstItemWait.factor * (load.usualMs ?? 0));
     load.hasStreams = true;
     this.#owner.rooms.onStream(this.#room);
     this.keepRoomUntil(takenAtMs + Math.max(firstItemWait.leastMs, usualMs));
-    if (hasDeadline) return;
+    if (this.#isDeadlineFirm) return;
     this.ignoreDuration();
     this.#wait = load.beginWait('handler', { timeoutMs: streamPatienceMs, isAssumed: true }, takenAtMs);
   }
@@ -53,6 +57,12 @@ export class Admission {
     this.#owner.onExpiry();
   }
 
+  onCallerTimeout(afterMs: number): void {
+    const isWaiting = this.#wait !== undefined || this.#steps > 0;
+    this.#hasTimedOut = true;
+    if (isWaiting && !this.#isDeadlineFirm) this.#room.load.signalTimeout.onTimeout(afterMs);
+  }
+
   ignoreDuration(): void {
     this.#wait?.operation.forget(this.#wait);
     this.#wait = undefined;
@@ -63,7 +73,9 @@ export class Admission {
     const { host } = this.#owner;
     const patience = { timeoutMs: timeoutMs ?? streamPatienceMs, isAssumed: timeoutMs === undefined };
     const wait = this.#room.load.beginWait('step', patience, host.nowMs());
-    return (hasThrown) => wait?.operation.end(wait, hasThrown, host.nowMs());
+    const { signalTimeout } = this.#room.load;
+    this.#steps++;
+    return (hasThrown) => this.#end(wait, signalTimeout.stepTimeoutMs, hasThrown, host.nowMs());
   }
 
   /** @param isCutShort the handler has failed or was cancelled, so it may not have done all its work */
@@ -72,7 +84,14 @@ export class Admission {
     if (wait === undefined && this.#room.holder === 'nobody') return;
     const nowMs = endMs ?? this.#owner.host.nowMs();
     this.#wait = undefined;
-    wait?.operation.end(wait, isCutShort, nowMs);
+    const { signalTimeout } = this.#room.load;
+    const isAnswered = !this.#hasTimedOut && !isCutShort;
+    if (isAnswered && !this.#isDeadlineFirm) signalTimeout.onAnswer(nowMs - this.startedAtMs, this.#steps);
+    this.#end(wait, signalTimeout.timeoutMs, isCutShort, nowMs);
     this.#owner.rooms.finish(this.#room, nowMs);
+  }
+
+  #end(wait: Wait | undefined, signalTimeoutMs: number, isCutShort: boolean, nowMs: number): void {
+    wait?.operation.end(wait, isCutShort, nowMs, this.#isDeadlineFirm ? Infinity : signalTimeoutMs);
   }
 }

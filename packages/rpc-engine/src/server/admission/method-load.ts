@@ -1,6 +1,7 @@
 import { Operation, movingAverage, rangeOf } from '@rserpool/pool-engine/internal';
 import type { Patience, SharedLimit, Wait } from '@rserpool/pool-engine/internal';
 import { LoopCost } from './loop-cost.ts';
+import { SignalTimeout } from './signal-timeout.ts';
 
 /** How long a stream without a timeout may queue for its first item. */
 export const streamPatienceMs = 10_000;
@@ -15,6 +16,7 @@ export class MethodLoad {
   /** The share of the event loop's budget that each of them is counted with. */
   loopShare = 0;
   hasStreams = false;
+  readonly signalTimeout = new SignalTimeout();
   readonly loopCost = new LoopCost();
   /** Moving averages: the duration of handlers, and how many ran at their start. */
   usualMs: number | undefined;
@@ -45,7 +47,7 @@ export class MethodLoad {
     const { handler, step } = this.#operations;
     if (handler.get(rangeOf(timeoutMs))?.admits(timeoutMs, nowMs) === false) return false;
     if (step.size === 0) return true;
-    return [...step.values()].every((operation) => operation.admits(operation.timeoutMs, nowMs, stepShare));
+    return [...step.values()].every((operation) => operation.admits(undefined, nowMs, stepShare));
   }
 
   /** @returns undefined for work that is not limited */

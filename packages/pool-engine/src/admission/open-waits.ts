@@ -1,0 +1,82 @@
+import { BusyMap } from '../structures/busy-map.ts';
+
+/** A wait that has lasted this many timeouts probably hangs, and no longer counts. */
+const overdueTimeouts = 3;
+/** A wait has ended in order if it was nearly as old as the oldest one, or much older than the average: a straggler changes only the first. */
+const inOrderAge = { ofOldest: 0.7, ofMean: 1.4 };
+/** What a wait out of order costs the lead of those in order, and the lead that is evidence of a queue. */
+const lead = { penalty: 3, evidence: 8 };
+
+interface OpenWait {
+  readonly startedAtMs: number;
+  readonly timeoutMs: number;
+}
+
+/** The waits of an operation that have not ended, and whether they end in the order of their starts. */
+export class OpenWaits {
+  /** Oldest first. */
+  readonly #waits = new BusyMap<OpenWait, OpenWait>();
+  #startsSumMs = 0;
+  #nextSweepAtMs = 0;
+  #lead = 0;
+  /** When the wait started that has ended last. */
+  #lastEndedStartMs = -Infinity;
+
+  get size(): number {
+    return this.#waits.size;
+  }
+
+  get order(): 'out-of-order' | 'probably-in-order' | 'in-order' {
+    if (this.#lead < 0) return 'out-of-order';
+    return this.#lead < lead.evidence ? 'probably-in-order' : 'in-order';
+  }
+
+  /** @returns 0 if a later wait has overtaken the oldest one, which is then in no queue */
+  queuedForMs(nowMs: number): number {
+    const ageMs = this.#oldestAgeMs(nowMs);
+    return nowMs - ageMs < this.#lastEndedStartMs ? 0 : ageMs;
+  }
+
+  #oldestAgeMs(nowMs: number): number {
+    this.dropOverdue(nowMs);
+    return nowMs - (this.#waits.values().next().value?.startedAtMs ?? nowMs);
+  }
+
+  add(wait: OpenWait): void {
+    this.#waits.set(wait, wait);
+    this.#startsSumMs += wait.startedAtMs;
+    if (wait.startedAtMs < this.#nextSweepAtMs) return;
+    this.#nextSweepAtMs = wait.startedAtMs + wait.timeoutMs;
+    this.dropOverdue(wait.startedAtMs);
+  }
+
+  /** @param isQuick it has ended so soon that its order says nothing */
+  end(wait: OpenWait, isQuick: boolean, nowMs: number): void {
+    if (!isQuick) this.#noteOrder(wait, nowMs);
+    this.#lastEndedStartMs = wait.startedAtMs;
+    this.drop(wait);
+  }
+
+  #noteOrder(wait: OpenWait, nowMs: number): void {
+    const oldestMs = this.#oldestAgeMs(nowMs);
+    if (!this.#waits.has(wait)) return;
+    const meanMs = nowMs - this.#startsSumMs / this.#waits.size;
+    const isInOrder =
+      nowMs - wait.startedAtMs >= Math.min(inOrderAge.ofOldest * oldestMs, inOrderAge.ofMean * meanMs);
+    const next = this.#lead + (isInOrder ? 1 : -lead.penalty);
+    this.#lead = Math.max(-lead.evidence, Math.min(2 * lead.evidence, next));
+  }
+
+  drop(wait: OpenWait): void {
+    const { size } = this.#waits;
+    this.#waits.delete(wait);
+    if (this.#waits.size < size) this.#startsSumMs = size === 1 ? 0 : this.#startsSumMs - wait.startedAtMs;
+  }
+
+  dropOverdue(nowMs: number): void {
+    for (const wait of this.#waits.values()) {
+      if (nowMs - wait.startedAtMs < overdueTimeouts * wait.timeoutMs) return;
+      this.drop(wait);
+    }
+  }
+}
