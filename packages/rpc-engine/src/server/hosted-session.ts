@@ -78,8 +78,8 @@ export class HostedSession implements HeldSession {
     this.#link = link;
     this.#id = id;
     this.#state = state;
-    const { host, service } = link.options;
-    this.#memory = state && service.budget && new SessionMemory(service.budget, host, this, state.kept);
+    const { budget } = link.options.service;
+    this.#memory = state && budget && new SessionMemory(budget, link.options, this, state.kept);
     this.#onGone = onGone;
     this.#owesWhole = state?.keepsWhole !== true;
     this.#joins = link.hello.joins === true || !this.#owesWhole;

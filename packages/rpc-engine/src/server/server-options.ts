@@ -50,6 +50,8 @@ export interface CallServerOptions {
   readonly hostName?: string | undefined;
   /** Clients may overrule the pool's policy by what they have seen of its servers. */
   readonly invitesComparison?: boolean | undefined;
+  /** Its client is a relay on the same heap, which keeps the token of each open stream. */
+  readonly hasLocalRelay?: boolean | undefined;
   /** For tests: sends each session away after each call. */
   readonly movesSessions?: boolean | undefined;
 }

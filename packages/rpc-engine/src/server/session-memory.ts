@@ -1,14 +1,18 @@
-import type { Host } from '@rserpool/pool-engine';
 import type { HeldBudget, StateHolder } from '../held-budget.ts';
 import type { Reservation } from '../memory-budget.ts';
 import type { Fields } from '../state-fields.ts';
 import type { KeptState } from './kept-state.ts';
+import type { CallServerOptions } from './server-options.ts';
 import { stateHeapOf } from './state-heap.ts';
 import type { StateHeap } from './state-heap.ts';
 
 /** What a session, and each of its streams, takes beside the state. */
 const sessionBytes = 3_072;
 const streamBytes = 8_192;
+/** A relay has three copies of a stream's token, in base64. */
+const relayedCopies = 4;
+
+type Server = Pick<CallServerOptions, 'host' | 'hasLocalRelay'>;
 
 /** The least that a session takes which arrives with this cookie. It is known before the cookie is decrypted. */
 export function leastSessionBytes(cookie: Uint8Array | undefined): number {
@@ -18,16 +22,16 @@ export function leastSessionBytes(cookie: Uint8Array | undefined): number {
 /** The share of the memory budget that one session's state takes. */
 export class SessionMemory {
   readonly #budget: HeldBudget;
-  readonly #host: Host;
+  readonly #server: Server;
   readonly #kept: KeptState;
   readonly #reservation: Reservation = { sizeBytes: 0 };
   /** The fields that `#heap` was estimated for. */
   #fields: Fields;
   #heap: StateHeap;
 
-  constructor(budget: HeldBudget, host: Host, session: StateHolder, kept: KeptState) {
+  constructor(budget: HeldBudget, server: Server, session: StateHolder, kept: KeptState) {
     this.#budget = budget;
-    this.#host = host;
+    this.#server = server;
     this.#kept = kept;
     this.#fields = kept.fields;
     this.#heap = stateHeapOf(kept.fields);
@@ -38,7 +42,7 @@ export class SessionMemory {
   /** Whether the session's next call, which may add to the state, can start. */
   admitsCall(): boolean {
     if (this.#budget.admits('present')) return true;
-    this.#budget.onRejected(this.#host, 'call');
+    this.#budget.onRejected(this.#server.host, 'call');
     return false;
   }
 
@@ -65,6 +69,9 @@ export class SessionMemory {
     const { spareObjects, replacedLength } = this.#kept;
     const replacedBytes = Math.ceil((replacedLength / (length + 1)) * objectBytes) + replacedLength;
     const objects = Math.max(1, streams + spareObjects);
-    return sessionBytes + streams * streamBytes + textBytes + objects * objectBytes + replacedBytes;
+    const relayBytes = this.#server.hasLocalRelay === true ? relayedCopies * length : 0;
+    return (
+      sessionBytes + streams * (streamBytes + relayBytes) + textBytes + objects * objectBytes + replacedBytes
+    );
   }
 }

@@ -31,7 +31,7 @@ const onlyServer: ElementSelector = {
  * The client sends each call in the async context of its HTTP request. The queue delivers it in that context, where the server captures it.
  */
 export function localClient(pool: string, options: CallServerOptions): CallClient {
-  const server = { ...options, requestContext: () => AsyncContext.capture() };
+  const server = { ...options, hasLocalRelay: true, requestContext: () => AsyncContext.capture() };
   const common = { host: server.host, poolHandle: poolHandle(pool) };
   return new CallClient({
     ...common,

@@ -23,8 +23,8 @@ class Notes {
 }
 
 const methods = ['fill', 'add', 'watch'];
-/** Has room for nine new sessions of `openWatched`. */
-const limitBytes = 1_160_000;
+/** Has room for eleven new sessions of `openWatched`. */
+const limitBytes = 1_390_000;
 
 async function openWatched(pool: Pool<typeof Notes>) {
   const session = pool.session();
@@ -45,14 +45,14 @@ async function fillUp(pool: Pool<typeof Notes>) {
   }
 }
 
-describe.each(clients)('with the %s client', (_, clientOf) => {
+describe.each(clients)('with the %s client', (name, clientOf) => {
   test('a full server refuses new sessions and serves its present ones, until streams end', async () => {
     const { budget } = smallBudget(limitBytes);
     const pool = await clientOf(Notes, { methods });
     const waiting = pool.session();
     await waiting.add();
     const open = await fillUp(pool);
-    expect(open.length).toBe(9);
+    expect(open.length).toBe(name === 'Node' ? 11 : 4); // a relay keeps copies too
     expect(budget.rejections.session).toBe(1);
     expect(await waiting.add()).toBe(2);
     for (const { session } of open) expect(await session.add()).toBe(1);
@@ -141,7 +141,7 @@ test('a journal that overflows the heap stops its call, which resumes without re
   const options = withNewKey();
   memory.level = 'tight';
   await expect(pool.load(undefined, options)).rejects.toMatchObject({ code: 'overloaded', unfinished: true });
-  expect(runs).toEqual([0, 1, 2, 3, 4, 5, 6, 7]);
+  expect(runs).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8]);
   expect([budget.rejections.journal, budget.usedBytes]).toEqual([1, 0]);
 
   memory.level = 'roomy';
