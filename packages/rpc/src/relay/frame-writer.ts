@@ -6,6 +6,8 @@ import { eventType, overloadedType } from '../browser/protocol.ts';
 
 /** Pages ask after three seconds without a sign of life, and nginx gives up after a minute. */
 const signOfLifeMs = 2_000;
+/** More frames than this wait as bytes, outside the heap. Each stalled reader leaves a whole window of items here. */
+const maxUnsentLength = 16_384;
 
 /** Sends the head of a response with status 200. @returns its body */
 export type Respond = (headers: Record<string, string>) => Writable;
@@ -48,7 +50,8 @@ export class FrameWriter {
   #timer: NodeJS.Timeout | undefined;
   /** Gathers what arrives in one turn of the event loop. */
   #frame: Update | undefined;
-  /** Complete frames that no response has taken. */
+  /** Complete frames that no response has taken: first the bytes, and then the text. */
+  readonly #unsentBytes: Buffer[] = [];
   #unsent = '';
   #wantsPause = false;
   #hasLastFrame = false;
@@ -121,6 +124,9 @@ export class FrameWriter {
 
   #queue(frame: Frame): void {
     this.#unsent += eventOf(frame);
+    if (this.#unsent.length <= maxUnsentLength && this.#body?.writableNeedDrain !== true) return;
+    this.#unsentBytes.push(Buffer.from(this.#unsent));
+    this.#unsent = '';
   }
 
   #write(): void {
@@ -132,6 +138,7 @@ export class FrameWriter {
     const [body, text] = [this.#body, this.#unsent];
     if (body === undefined || body.writableEnded) return;
     this.#unsent = '';
+    for (const bytes of this.#unsentBytes.splice(0)) body.write(bytes);
     if (text !== '') body.write(text);
     if (this.#hasLastFrame) body.end();
     else if (this.#wantsPause) {

@@ -16,10 +16,14 @@ const shapes = {
 };
 
 const bus = new EventEmitter().setMaxListeners(0);
-const events = { text: () => randomBytes(5_000).toString('hex'), bytes: () => randomBytes(10_000) };
+const events = {
+  large: () => randomBytes(100_000).toString('hex'),
+  text: () => randomBytes(5_000).toString('hex'),
+  bytes: () => randomBytes(10_000),
+};
 let kind = 'text';
 setInterval(() => {
-  for (let count = 0; count < 20 && bus.listenerCount('event') > 0; count++)
+  for (let count = 0; count < (kind === 'large' ? 1 : 20) && bus.listenerCount('event') > 0; count++)
     bus.emit('event', events[kind]());
 }, 10);
 

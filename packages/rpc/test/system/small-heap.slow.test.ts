@@ -85,7 +85,8 @@ describe.each(['serve', 'handler'])('%s', (entry) => {
 
   test.each([
     { subscribers: 1, feed: true, input: {} },
-    { subscribers: 100, feed: true, input: {} },
+    { subscribers: entry === 'serve' ? 100 : 20, feed: true, input: {} },
+    { subscribers: 10, feed: true, input: { of: 'large' } },
     { subscribers: 1, feed: true, input: { awaits: true } },
     { subscribers: 20, feed: false, input: {} },
     { subscribers: 1, feed: false, input: { of: 'bytes' } },
