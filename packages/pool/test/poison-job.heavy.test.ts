@@ -49,7 +49,7 @@ test.each<[string, Serve]>([
 
 test.each(['crashes', 'throws'])('a committed job that always %s gives up', async (how) => {
   let runCount = 0;
-  const { open, crashOwn, warnings } = await startThree(async (served) => {
+  const { open, crashOwn, user, warnings } = await startThree(async (served) => {
     if (served.state === undefined) {
       const { value: request } = await served[Symbol.asyncIterator]().next();
       await served.commit(request ?? [], { state: 'secret job' });
@@ -64,6 +64,6 @@ test.each(['crashes', 'throws'])('a committed job that always %s gives up', asyn
   const isCommitted = session.request('secret film');
   const failure = /^\[gave-up\] pool 'TestPool': the session's job, stream or state has failed at 2 servers/;
   await expect(session[Symbol.asyncIterator]().next()).rejects.toThrow(failure);
-  expect(runCount).toBe(2);
+  expect([runCount, user.givenUpCount]).toEqual([2, 1]);
   expect(warnings.get('session gave up')).toMatch(/^the session's job, stream or state has failed/);
 });

@@ -66,6 +66,8 @@ export interface SessionEngineOptions {
    * count too, but not rejections and drains. With `commits`, the whole session ends; `save` still returns its token. Default: 5.
    */
   readonly maxDeliveryAttempts?: number;
+  /** Called when work is given up after its losses, for a metric. @internal */
+  readonly onWorkGivenUp?: () => void;
   /** False: the session neither names its pool nor asks for receipts, like a user that implements only the RFCs. Default: true. */
   readonly usesNotices?: boolean;
 }
@@ -85,5 +87,6 @@ export const sessionDefaults = {
   maxCookieBytes,
   resend: true,
   maxDeliveryAttempts: defaultMaxDeliveryAttempts,
+  onWorkGivenUp: (): void => undefined,
   usesNotices: true,
 } as const;

@@ -160,6 +160,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
   readonly #losses = new UnreportedLosses();
   /** The async context of its listeners and sockets, whichever request uses it first. */
   readonly #context = AsyncContext.capture();
+  #givenUpCount = 0;
   #started: Promise<Started> | undefined;
   #attempts: RegistrarAttempts | undefined;
   #engine: PoolUserEngine | undefined;
@@ -348,6 +349,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
         ...pick(this.#options, ['profile']),
         ...pick(this.#options.timing ?? {}, ['closeTimeoutMs']),
         ...behaviour,
+        onWorkGivenUp: () => this.#givenUpCount++,
       },
       elements,
       signal,
@@ -408,6 +410,11 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
   /** The sessions that are open or being opened. */
   get sessions(): ReadonlySet<Session> {
     return this.#sessions;
+  }
+
+  /** How often its sessions have given up a message, a request or a job with `'gave-up'`. Export it as a counter, and alert on any increase. */
+  get givenUpCount(): number {
+    return this.#givenUpCount;
   }
 
   /** A snapshot of the connection to the registrar and of the cache; undefined before the first use. */

@@ -20,7 +20,7 @@ function started(orders: readonly Order[], restartMs = Infinity, serverCount = 3
   const warnings = (event: string) =>
     pool.world.network.logEntries
       .filter((entry) => entry.event === event)
-      .map(({ fields }) => fields?.['text']);
+      .map(({ fields }) => fields['text']);
   return { pool, session, clock: pool.world.clock, warnings };
 }
 

@@ -124,7 +124,7 @@ export class SessionQuarantine {
     );
   }
 
-  /** Logs that the work is given up. @returns why, for errors */
+  /** Reports that the work is given up. @returns why, for errors */
   giveUp(): string {
     const { spared } = this;
     const reason =
@@ -132,6 +132,7 @@ export class SessionQuarantine {
         ? `${this.#failuresText} (maxDeliveryAttempts)`
         : `${this.#failuresText}. Server ${idText(spared)} is spared, and no other has taken it within ${otherServerTimeoutMs} ms`;
     this.#warn('session gave up', reason);
+    this.#options.onWorkGivenUp();
     this.startAgain();
     return reason;
   }
