@@ -57,10 +57,11 @@ function idleLines({ components, unfit = [] }: PoolView, most: number, columns: 
       : [[pool, title, server.host, server.stateText, server.reason]],
   );
   if (rows.length === 0) return [];
+  const heading = all.some(({ server }) => server?.state === 'slow') ? 'SLOW OR NOT SERVING' : 'NOT SERVING';
   const shown = rows.length > most ? rows.slice(0, most - 1) : rows;
   const more =
     rows.length > most ? [`and ${rows.length - shown.length} more, which 'rserpool dump' lists`] : [];
-  const head = ['NOT SERVING', 'SERVER', 'HOST', 'STATE', 'REASON'];
+  const head = [heading, 'SERVER', 'HOST', 'STATE', 'REASON'];
   const whole = tableLines(head, shown);
   if (whole.every(({ length }) => length <= columns)) return ['', ...whole, ...more];
   const shortened = shown.map(([pool = '', title = '', host = '', ...rest]) => [

@@ -83,7 +83,7 @@ export function hasSaidNo(health: Health): boolean {
 export function logSlowness(host: Host, pool: string, now: Health, before: Health): void {
   if (now.state === 'slow' && before.state !== 'slow') {
     const text = 'the server stays in its pool, but gets new work only while no other server is healthy';
-    host.log('warn', 'slow', { text, pool, reason: now.reason });
+    host.log('warn', 'slow health check', { text, pool, reason: now.reason });
   } else if (now.state === 'healthy' && before.state === 'slow') host.log('info', 'no longer slow', { pool });
 }
 
