@@ -58,6 +58,7 @@ test('the count continues when a browser repeats its request', async () => {
   let deliveries = 0;
   /** Cuts each response off behind the frame that reports a loss. */
   const cutting = async (to: string, init: RequestInit): Promise<Response> => {
+    if (!(init.body as string).includes('"input"')) return fetch(to, init); // a lookup
     requests.push(init.body as string);
     const response = await fetch(to, init);
     const cut = new TransformStream<Uint8Array, Uint8Array>({
@@ -101,4 +102,21 @@ test('a plain JSON call gets the number of lost servers, and the metrics name it
   const samples = [...metrics.registry.texts()].flat().join('');
   expect(samples).toContain('rserpool_gateway_call_losses_total{pool="shop",method="exportAll"} 2');
   expect(samples).toContain('rserpool_gateway_calls_given_up_total{pool="shop",method="exportAll"} 1');
+});
+
+test('a browser takes the server that has survived its losses to its next request, which spares it', async () => {
+  let deliveries = 0;
+  const shop = await shopOf(service, { context: { crash: () => 'done' } as never });
+  const other = await shop.startServer();
+  const url = await shop.startGateway({ publicPools: ['shop'] });
+  const losses = { total: 2, recent: 2, carriedMs: 0, survivor: shop.server.id };
+  /** The first request meets a gateway that reports two losses, and then drains. */
+  const fetchVia = (to: string, init: RequestInit): Promise<Response> => {
+    const frame = `data:${JSON.stringify({ losses, draining: true })}\n\n`;
+    const headers = { 'Content-Type': 'text/event-stream' };
+    return deliveries++ % 2 === 0 ? Promise.resolve(new Response(frame, { headers })) : fetch(to, init);
+  };
+  const page = connect<typeof service>(`${url}/calls/shop`, { ...patient, fetch: fetchVia });
+  for (let call = 0; call < 6; call++) await page.exportAll('');
+  expect([deliveries, shop.server.sessions.size, other.sessions.size]).toEqual([12, 0, 1]);
 });

@@ -112,7 +112,7 @@ function cutting(cut: () => number | undefined, urlOf = (url: string) => url): P
     const response = await fetch(urlOf(url), init);
     const count = cut();
     if (count === undefined) return response;
-    const lines = (await response.text()).split(/(?<=\n)/);
+    const lines = (await response.text()).replace(/^:\n\n/, '').split(/(?<=\n)/);
     if (count < 0) return new Response('<h1>Bad Gateway</h1>', { status: 502 });
     return new Response(lines.slice(0, count).join('') + (lines[count]?.slice(0, 9) ?? ''), response);
   };

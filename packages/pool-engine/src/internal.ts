@@ -47,6 +47,7 @@ export {
   defaultMaxDeliveryAttempts,
   firstSuspectLoss,
   lossesText,
+  LossPauses,
   pauseAfterLossMs,
 } from './session/losses/server-losses.ts';
 export type { LossCounts } from './session/losses/server-losses.ts';

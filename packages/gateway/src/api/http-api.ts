@@ -84,7 +84,10 @@ export async function startHttpApi(
   const listener = await listenHttp(options, server);
   return {
     address: listener.address,
-    close: (graceMs) => listener.close(graceMs).finally(() => calls.close()),
+    close(graceMs) {
+      calls.announceDrain();
+      return listener.close(graceMs).finally(() => calls.close());
+    },
   };
 }
 

@@ -59,7 +59,7 @@ export class HttpCalls {
     response.on('finish', () => request.resume()); // drops the rest of a body that is refused
     if (isOfPage) {
       const respond = (headers: Record<string, string>): ServerResponse => {
-        response.writeHead(200, headers).flushHeaders();
+        response.writeHead(200, headers);
         return response;
       };
       await this.#pages.serve({ pool: client, method, caller, respond, signal: left.signal }, chunks);
@@ -96,6 +96,10 @@ export class HttpCalls {
         ).finally(() => caller.warnAboutKey(client, 'json', survey.lacksOwners));
       },
     );
+  }
+
+  announceDrain(): void {
+    this.#pages.announceDrain();
   }
 
   async close(): Promise<void> {

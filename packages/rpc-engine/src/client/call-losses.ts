@@ -1,7 +1,7 @@
 import { Quarantine, ServerLosses } from '@rserpool/pool-engine/internal';
-import type { LossCounts } from '@rserpool/pool-engine/internal';
 import { serverName } from '@rserpool/wire';
 import type { CallFailure } from '../call-failures.ts';
+import type { PageLosses } from './call-order.ts';
 import type { ClientParts } from './client-parts.ts';
 import type { ServerLink } from './server-link.ts';
 
@@ -18,10 +18,11 @@ export class CallLosses {
   #failure: CallFailure | undefined;
 
   /** @param from what the earlier runs of a browser's call have lost */
-  constructor(client: Client, from?: LossCounts) {
+  constructor(client: Client, from?: PageLosses) {
     this.#client = client;
     this.counts = new ServerLosses(from);
     this.quarantine = new Quarantine(client.options, this.counts);
+    if (from?.survivor !== undefined) this.quarantine.inherit(from.survivor);
     if (this.counts.recent > 0) this.#lostAtMs = client.options.host.nowMs();
   }
 

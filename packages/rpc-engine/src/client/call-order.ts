@@ -39,7 +39,7 @@ export interface PageOrder {
   readonly isInterrupted?: boolean | undefined;
   readonly position: CallPosition;
   /** The servers that its earlier runs have lost. */
-  readonly losses?: LossCounts | undefined;
+  readonly losses?: PageLosses | undefined;
   /** The segments that it holds. With a state, they are also those of the saved session. */
   readonly journal: readonly Uint8Array[] | undefined;
   /** Its reader has left at that position, and the call has steps. */
@@ -100,4 +100,10 @@ export interface CallObserver {
   onPull?(): void;
   /** The last callback. */
   onEnd(outcome: CallOutcome): void;
+}
+
+/** The servers and relays that a browser's call has lost. */
+export interface PageLosses extends LossCounts {
+  /** The identifier of a server that has outlived those losses, and that the call has to stay off while it is a suspect. */
+  readonly survivor?: number | undefined;
 }

@@ -203,6 +203,11 @@ export class PendingCall {
     return this.#serverLosses?.counts.isSuspect === true ? this.#serverLosses : undefined;
   }
 
+  /** The server that a later run of a browser's call must stay off. */
+  get survivor(): number | undefined {
+    return this.#serverLosses?.quarantine.survivor;
+  }
+
   /** The server that it must stay off. */
   get spared(): number | undefined {
     return this.#serverLosses?.quarantine.spared;
@@ -453,7 +458,9 @@ export class PendingCall {
     losses.onLoss(link, this.method || 'save', this.#maxDeliveryAttempts);
   }
 
-  giveUp(failure = this.#serverLosses?.failure ?? clientFailure(callFailures.gaveUp, this.order.method)): void {
+  giveUp(
+    failure = this.#serverLosses?.failure ?? clientFailure(callFailures.gaveUp, this.order.method),
+  ): void {
     this.#serverLosses?.onGivenUp(this.method || 'save', failure);
     this.fail(failure);
   }

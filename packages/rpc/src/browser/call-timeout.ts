@@ -2,7 +2,7 @@ import { startTimer } from './timers.ts';
 import type { Timer } from './timers.ts';
 
 /** A wait that has its own time limit. */
-type Hold = 'step' | 'retry-after';
+type Hold = 'step' | 'pause';
 
 /** The timeout of one call. An explicit timeout is a fixed deadline, so only `cancel` affects it. */
 export class CallTimeout {

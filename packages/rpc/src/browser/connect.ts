@@ -5,7 +5,7 @@ import { CallGroup } from './call-group.ts';
 import { checkConnect, checkSession } from './options.ts';
 import type { CallOptions, PageOptions, SessionOptions } from './options.ts';
 import { PageCall } from './page-call.ts';
-import type { Target } from './page-call.ts';
+import type { Target } from './call-target.ts';
 import { PageLink } from './page-link.ts';
 import { PageSession } from './page-session.ts';
 import type { Closable, Pool, ResumableCall } from './types.ts';

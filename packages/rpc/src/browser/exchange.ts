@@ -24,6 +24,7 @@ export async function* exchange(
   { http, url, signal }: Endpoint,
   sent: PageRequest | Lookup,
   watch: Watch = (waiting) => waiting,
+  onRelayResponse?: () => void,
 ): AsyncGenerator<Frame> {
   const body = JSON.stringify(sent);
   const request = 'id' in sent ? sent : undefined;
@@ -48,6 +49,7 @@ export async function* exchange(
   if (!type.startsWith(eventType) || !response.body)
     throw await watch(rejectionOf(response, url, request?.tries === 0));
   http.onRelayResponse(response);
+  onRelayResponse?.();
   yield* readFrames(response.body, watch);
 }
 

@@ -1,5 +1,5 @@
 // The frames that a relay sends to the browser client. On the wire, each is a flat JSON object without its `type`.
-import type { LossCounts } from '@rserpool/rpc-engine';
+import type { PageLosses } from '@rserpool/rpc-engine';
 
 export type Frame = UpdateFrame | NewSessionFrame | PauseFrame | MissFrame | OverloadedFrame;
 
@@ -84,7 +84,9 @@ interface StepsUpdate {
 
 interface LossUpdate {
   /** The servers that were lost during the call, for its error and its next request. Sent when the counts change. */
-  readonly losses?: LossCounts;
+  readonly losses?: PageLosses;
+  /** The relay is shutting down. If the run breaks off from now on, that is no loss. */
+  readonly draining?: boolean;
 }
 
 /** Either member ends the call. */

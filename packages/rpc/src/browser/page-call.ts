@@ -1,43 +1,27 @@
 import { decodeText, textOfValue, withLosses } from '@rserpool/rpc-engine';
-import type { LossCounts } from '@rserpool/rpc-engine';
 import { answerOf } from './call-answer.ts';
 import type { CallOutput } from './call-answer.ts';
 import { CallError } from './call-error.ts';
-import type { CallGroup } from './call-group.ts';
+import { CallLosses } from './call-losses.ts';
 import { CallRecord, randomName } from './call-record.ts';
+import type { CallSpec, Target } from './call-target.ts';
 import { CallTimeout } from './call-timeout.ts';
 import type { Update, WireError } from './frames.ts';
 import { mayBeOffline } from './http-client.ts';
 import { borrowJournal } from './keyed-journals.ts';
 import { checkCall } from './options.ts';
 import type { CallOptions } from './options.ts';
-import type { PageLink } from './page-link.ts';
 import { PageSession } from './page-session.ts';
 import { notAStream } from './protocol.ts';
 import { RemoteRun } from './remote-run.ts';
 import { RequestFailure } from './request-failure.ts';
 import { RetryPolicy } from './retry-policy.ts';
 import type { RetryDecision } from './retry-policy.ts';
-import type { StoredCall, StoredEntry } from './stored-entry.ts';
+import type { StoredCall } from './stored-entry.ts';
 import { sleep } from './timers.ts';
 import { UnloadGuard } from './unload-guard.ts';
 
 const defaultTimeoutMs = 10_000;
-
-/** Where calls go. */
-export interface Target {
-  readonly url: string;
-  readonly link: PageLink;
-  readonly group: CallGroup;
-  readonly session: PageSession | undefined;
-  /** The journals of unfinished calls that have a key and no session. */
-  readonly journals: Map<string, StoredEntry>;
-}
-
-/** What to call. `CallPurpose` explains the variants. */
-export type CallSpec =
-  | { readonly purpose: 'call'; readonly method: string; readonly input: unknown }
-  | { readonly purpose: 'resume' | 'finish'; readonly call: StoredCall; readonly holder: PageSession };
 
 type Phase =
   /** The call waits for its session's turn. */
@@ -77,8 +61,9 @@ export class PageCall implements CallOutput {
   #run: RemoteRun | undefined;
   /** Requests that may have reached a server. */
   #tries = 0;
-  /** Undefined until a relay has reported a lost server. */
-  #losses: LossCounts | undefined;
+  readonly #losses = new CallLosses();
+  /** No relay has heard yet that the call has lost one. */
+  #hasLostRelay = false;
   /** The application reads the call as a stream, so aborting it means Stop. */
   #hasReader = false;
   /** Why the last request has failed, until a relay answers again. */
@@ -231,6 +216,7 @@ export class PageCall implements CallOutput {
     if (this.#isStream && !record.ownsJournal && record.isUnfinished) await this.#takeTurn();
     const run = this.#nextRun(record);
     this.#retries.onAttempt();
+    this.#losses.onAttempt();
     try {
       const result = yield* this.#follow(run, record);
       return result ?? this.#retries.onRunEnded(run.isInterrupted && record.hasJournal);
@@ -247,8 +233,29 @@ export class PageCall implements CallOutput {
       });
       this.#lastFailure = thrown;
       if (decision.type === 'retry') this.#target.link.report(this, thrown);
-      return decision;
+      return decision.type === 'fail' ? decision : await this.#afterLoss(decision, thrown, run);
     }
+  }
+
+  /** @returns the decision, with a longer delay if the call has lost its relay once more @throws CallError gave-up */
+  async #afterLoss(decision: RetryDecision, failure: RequestFailure, run: RemoteRun): Promise<RetryDecision> {
+    this.#leaveRun();
+    const endpoint = { http: this.#target.link.http, url: this.#url, signal: this.#ended.signal };
+    const isMeantToLast = this.#isStream || this.#record?.hasJournal === true;
+    const pauseMs = await this.#losses.onFailure({ failure, endpoint, run: run.name, isMeantToLast });
+    this.#throwIfFailed();
+    if (pauseMs === undefined) return decision;
+    this.#hasLostRelay = true;
+    if (this.#losses.hasNoAttemptsLeft) {
+      const text = 'the call may be killing its servers, so it is not sent again. Check their logs.';
+      throw this.#fail(this.#clientError('gave-up', text, failure));
+    }
+    if (decision.type !== 'retry' || pauseMs <= decision.delayMs) return decision;
+    return { type: 'retry', delayMs: pauseMs, isRequested: true };
+  }
+
+  get #url(): string {
+    return `${this.#target.url}/${encodeURIComponent(this.#method)}`;
   }
 
   #nextRun(record: CallRecord): RemoteRun {
@@ -257,16 +264,16 @@ export class PageCall implements CallOutput {
       record.refresh();
       return this.#run;
     }
-    const { url, link } = this.#target;
     const { leftMs, isExplicit } = this.#timeout;
     const request = {
       ...record.request(this.#isStream),
       tries: this.#tries++,
       leftMs,
       firm: isExplicit,
-      losses: this.#losses,
+      losses: this.#losses.forRelay,
+      lostRelay: this.#hasLostRelay || undefined,
     };
-    this.#run = new RemoteRun(link, `${url}/${encodeURIComponent(this.#method)}`, request, this.#run);
+    this.#run = new RemoteRun(this.#target.link, this.#url, request, this.#run);
     return this.#run;
   }
 
@@ -276,6 +283,7 @@ export class PageCall implements CallOutput {
       this.#lastFailure = undefined;
       this.#target.link.report(this);
       this.#retries.onAnswer();
+      this.#hasLostRelay = false;
       await this.#takeTurn();
       if (frame.type === 'new-session') {
         this.#tries = 0;
@@ -283,7 +291,8 @@ export class PageCall implements CallOutput {
         return undefined;
       }
       const { update } = frame;
-      this.#losses = update.losses ?? this.#losses;
+      if (update.losses !== undefined) this.#losses.onReported(update.losses);
+      if (this.#isStream || update.segments !== undefined) this.#losses.onServed();
       if (!record.store(update, this.#isStream)) return undefined;
       this.#onStored(update);
       if (this.#isStream || update.stream === true) this.#passTurn();
@@ -327,16 +336,21 @@ export class PageCall implements CallOutput {
       const error = this.#clientError('unfinished', text, this.#lastFailure);
       throw this.#fail(Object.assign(error, { data: { method: this.#method } }));
     }
+    this.#leaveRun();
+    if (decision.delayMs === 0) return;
+    this.#throwIfFailed();
+    if (decision.isRequested) this.#timeout.hold('pause');
+    await sleep(Math.max(decision.delayMs, this.#unload.delayMs), this.#ended.signal);
+    this.#timeout.release('pause');
+  }
+
+  /** Frees what the last attempt holds, before a wait. */
+  #leaveRun(): void {
     if (this.#run?.canContinue !== true) {
       this.#run?.close();
       this.#timeout.release('step');
     }
     if (this.#isStream) this.#passTurn();
-    if (decision.delayMs === 0) return;
-    this.#throwIfFailed();
-    if (decision.isRequested) this.#timeout.hold('retry-after');
-    await sleep(Math.max(decision.delayMs, this.#unload.delayMs), this.#ended.signal);
-    this.#timeout.release('retry-after');
   }
 
   readonly #onClose = (reason: unknown): void => {
@@ -389,7 +403,7 @@ export class PageCall implements CallOutput {
   #clientError(code: string, text: string, cause: unknown): CallError {
     const method = this.#method;
     const done = this.#doneOf(this.#tries > 0 ? undefined : false);
-    const message = withLosses(`${method}: ${text}`, this.#losses?.total ?? 0);
+    const message = withLosses(`${method}: ${text}`, this.#losses.total);
     return new CallError(code, message, { done, cause, method });
   }
 
@@ -414,7 +428,7 @@ export class PageCall implements CallOutput {
     if (cleanup === undefined && error.code !== 'state-conflict' && this.#record?.isUnfinished === true)
       Object.defineProperty(error, 'unfinished', { value: true });
     Object.defineProperty(error, 'serversLost', {
-      value: this.#losses?.total ?? 0,
+      value: this.#losses.total,
       writable: true,
       configurable: true,
     });

@@ -42,6 +42,7 @@ export class RemoteRun {
   #name: string;
   #state: RunState = { name: 'running' };
   #rejectedLookups = 0;
+  #isRelayDraining = false;
   /** The call has been resent instead of searching for its run. The next run inherits this. */
   #hasMoved = false;
   /** How much longer to wait for a silent relay that no lookup finds. It may be busy behind a buffer. The next run inherits this too. */
@@ -74,6 +75,10 @@ export class RemoteRun {
       replaces: previous === undefined ? undefined : previous.#name,
       interrupted: previous !== undefined && previous.#isCallInterrupted,
     };
+  }
+
+  get name(): string {
+    return this.#name;
   }
 
   /** The run's last lookup was rejected, for example by a rate limit, and {@link frames} can try it again. */
@@ -172,15 +177,31 @@ export class RemoteRun {
   /** Makes one HTTP request, whose response ends with a pause or a miss. @returns the miss */
   async *#send(sent: PageRequest | Lookup): AsyncGenerator<RunFrame, MissFrame['miss'] | undefined> {
     let last: PauseFrame | MissFrame | undefined;
-    for await (const frame of exchange(this.#endpoint, sent, this.#unlessSilent)) {
-      this.#silentRuns = 0;
-      if (frame.type === 'overloaded') throw new RequestFailure(frame.error.message, { type: 'overloaded' });
-      if (frame.type !== 'miss' && this.#state.name === 'paused') this.#onFound();
-      if (frame.type === 'update' && frame.update.delayed === true) this.#endDelay();
-      if (frame.type === 'pause' || frame.type === 'miss') last = frame;
-      else yield frame;
+    const startMs = performance.now();
+    const response = { hasBegun: false };
+    try {
+      for await (const frame of exchange(
+        this.#endpoint,
+        sent,
+        this.#unlessSilent,
+        () => (response.hasBegun = true),
+      )) {
+        this.#silentRuns = 0;
+        if (frame.type === 'overloaded')
+          throw new RequestFailure(frame.error.message, { type: 'overloaded' });
+        if (frame.type !== 'miss' && this.#state.name === 'paused') this.#onFound();
+        if (frame.type === 'update' && frame.update.delayed === true) this.#endDelay();
+        if (frame.type === 'update' && frame.update.draining === true) this.#isRelayDraining = true;
+        if (frame.type === 'pause' || frame.type === 'miss') last = frame;
+        else yield frame;
+      }
+      if (last === undefined) throw new RequestFailure('the response was cut off', { type: 'network' });
+    } catch (thrown) {
+      const hasBroken =
+        response.hasBegun && thrown instanceof RequestFailure && thrown.reason.type !== 'overloaded';
+      if (hasBroken && !this.#isRelayDraining) thrown.brokeAfterMs = performance.now() - startMs;
+      throw thrown;
     }
-    if (last === undefined) throw new RequestFailure('the response was cut off', { type: 'network' });
     if (last.type === 'miss') return last.miss;
     yield { type: 'update', update: {} }; // lets the call check that it still owns its session, before it confirms
     this.#state = { name: 'paused', pause: last };

@@ -28,6 +28,8 @@ export type FailureReason =
 /** A failed HTTP request. The retry policy decides what it means for its call. */
 export class RequestFailure extends Error {
   readonly reason: FailureReason;
+  /** Set if a relay had the run, and its response has broken off or gone silent: how long after the request. */
+  brokeAfterMs: number | undefined;
 
   constructor(message: string, reason: FailureReason, options?: ErrorOptions) {
     super(message, options);

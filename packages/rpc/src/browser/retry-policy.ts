@@ -24,7 +24,7 @@ export interface RetryContext {
 }
 
 export type RetryDecision =
-  /** `isRequested`: the server has asked for the delay, so it does not count against the default timeout. */
+  /** `isRequested`: the server has asked for the delay, or a loss demands it, so it does not count against the default timeout. */
   | { readonly type: 'retry'; readonly delayMs: number; readonly isRequested: boolean }
   | { readonly type: 'fail'; readonly error: WireError }
   /** A step has been cut off too often. */

@@ -108,11 +108,22 @@ export class CallingPool implements ElementSelector {
   select(...request: Parameters<ElementSelector['select']>): Timer {
     this.#explanation ??= this.host.setTimer(explainAfterMs, () => this.#explain());
     if (this.#attempts !== undefined && !this.#isResting) return this.#attempts.selector.select(...request);
+    return this.#onceStarted(() => this.select(...request));
+  }
+
+  /** A gateway's first call may be a suspect that a browser has brought from another gateway. */
+  listAll(...request: Parameters<Required<ElementSelector>['listAll']>): Timer {
+    if (this.#attempts === undefined || this.#isResting)
+      return this.#onceStarted(() => this.listAll(...request));
+    return this.#attempts.selector.listAll?.(...request) ?? { cancel: () => undefined };
+  }
+
+  #onceStarted(ask: () => Timer): Timer {
     let selection: Timer | undefined;
     let isCancelled = false;
     const started = this.#isResting ? this.#wake() : this.#startOnce();
     started.then(
-      () => (selection = isCancelled ? undefined : this.select(...request)),
+      () => (selection = isCancelled ? undefined : ask()),
       (thrown: unknown) => {
         const { code, message } = RSerPoolError.from(thrown);
         this.#refuse({ code, text: message });
@@ -124,11 +135,6 @@ export class CallingPool implements ElementSelector {
         selection?.cancel();
       },
     };
-  }
-
-  listAll(...request: Parameters<Required<ElementSelector>['listAll']>): Timer {
-    const selector = this.#isResting ? undefined : this.#attempts?.selector;
-    return selector?.listAll?.(...request) ?? { cancel: () => undefined };
   }
 
   rankingOf(handle: PoolHandle): ReturnType<Required<ElementSelector>['rankingOf']> {

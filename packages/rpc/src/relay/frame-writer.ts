@@ -9,7 +9,10 @@ const signOfLifeMs = 2_000;
 /** More frames than this wait as bytes, outside the heap. Each stalled reader leaves a whole window of items here. */
 const maxUnsentLength = 16_384;
 
-/** Sends the head of a response with status 200. @returns its body */
+/** Readers of server-sent events skip it. */
+const emptyComment = ':\n\n';
+
+/** Begins a response with status 200, whose head is sent with the first write. @returns its body */
 export type Respond = (headers: Record<string, string>) => Writable;
 
 /** How long a paused run waits for its page, and when the page should resend the call instead. */
@@ -60,6 +63,8 @@ export class FrameWriter {
     this.#source = source;
     this.#newTicket = newTicket;
     this.#begin(respond);
+    // Many proxies hold the head back until the body begins. If the call crashes this process, only the head tells the page that it ran.
+    this.#body?.write(emptyComment);
   }
 
   /** The frame that {@link add} adds to. */

@@ -70,8 +70,7 @@ function exchangeOf(incoming: IncomingMessage, outgoing: ServerResponse): Exchan
   const signal = { aborted: outgoing.destroyed };
   outgoing.on('close', () => (signal.aborted = true));
   const respond: Exchange['respond'] = (status, own) => {
-    outgoing.writeHead(status, own).flushHeaders();
-    return outgoing;
+    return outgoing.writeHead(status, own);
   };
   return { method, url, headers, body, signal, respond };
 }

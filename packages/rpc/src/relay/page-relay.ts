@@ -1,4 +1,6 @@
 import { randomUUID } from 'node:crypto';
+import { ServerLosses } from '@rserpool/rpc-engine';
+import type { PageLosses } from '@rserpool/rpc-engine';
 import type { Lookup } from '../browser/protocol.ts';
 import { ApiError } from './api-error.ts';
 import type { Caller } from './callers.ts';
@@ -11,8 +13,10 @@ import type { RelayedPool } from './relayed-call.ts';
 import { RelayFull, RequestRoom } from './request-room.ts';
 import type { RoomOptions } from './request-room.ts';
 
-/** Calls of pages without a session that are remembered. */
+/** Calls of pages without a session that are remembered, and runs with losses. */
 const maxSeenCalls = 65_536;
+/** Pages choose the name. */
+const maxLoggedMethodLength = 200;
 /** After this many tickets of its own in a row, a relay assumes that it is alone, or that load balancing is sticky. */
 const stickyTickets = 16;
 
@@ -33,6 +37,9 @@ export class PageRelay {
   /** By the name that the page has drawn, which nobody else knows. */
   readonly #runs = new Map<string, FrameWriter>();
   readonly #seenCalls = new Set<string>();
+  /** Ended runs of calls that have lost a server. If such a run has broken off, its page asks whether this relay has survived it. */
+  readonly #runsWithLosses = new Set<string>();
+  #isDraining = false;
   #tickets = 0;
   #ownTicketsInARow = stickyTickets;
 
@@ -50,6 +57,12 @@ export class PageRelay {
     }
   }
 
+  /** Tells the pages that their runs may be cut off, so that they do not blame their calls. */
+  announceDrain(): void {
+    this.#isDraining = true;
+    for (const writer of this.#runs.values()) writer.add({ draining: true });
+  }
+
   #answer({ pool, method, caller, respond, signal }: PostedByPage, text: string): Promise<void> {
     if (signal.aborted) throw new ApiError(400, 'bad-request', 'the request was cut off');
     const given = readPageRequest(text);
@@ -59,6 +72,7 @@ export class PageRelay {
     }
     const { id, run, token, tries, replaces } = given;
     if (replaces !== undefined) this.#runs.get(replaces)?.close();
+    if (given.lostRelay === true) warnOfLostRelay(pool, method, given.losses);
     const request = {
       ...given,
       tries: token === undefined && this.#hasSeen(id) ? Math.max(1, tries) : tries,
@@ -69,21 +83,22 @@ export class PageRelay {
       isSticky: this.#ownTicketsInARow >= stickyTickets,
       hasUnstableScope: () => caller.hasUnstableScope && pool.client.survey.lacksOwners,
     });
-    const { writer, ended } = new RelayedCall({ pool, method, caller, request, respond, newTicket, pauses });
+    const call = new RelayedCall({ pool, method, caller, request, respond, newTicket, pauses });
+    const { writer, ended } = call;
     this.#runs.set(run, writer);
+    if (this.#isDraining) writer.add({ draining: true });
     return ended.then(() => {
       if (this.#runs.get(run) === writer) this.#runs.delete(run);
+      if (call.hasLosses) remember(this.#runsWithLosses, run);
     });
   }
 
   #lookUp({ run, ticket }: Lookup, respond: Respond): void {
     const writer = this.#runs.get(run);
     if (ticket === undefined) {
+      const miss = this.#runsWithLosses.has(run) ? 'gone' : 'elsewhere';
       writer?.pause();
-      respondWith(
-        respond,
-        writer === undefined ? { type: 'miss', miss: 'elsewhere' } : { type: 'update', update: {} },
-      );
+      respondWith(respond, writer === undefined ? { type: 'miss', miss } : { type: 'update', update: {} });
       return;
     }
     const isOwn = ticket.startsWith(this.#name);
@@ -94,9 +109,24 @@ export class PageRelay {
 
   /** If a connection that was idle breaks before a response, browsers repeat even a POST, and do not tell the page. */
   #hasSeen(id: string): boolean {
-    const seen = this.#seenCalls;
-    if (seen.has(id)) return true;
-    if (seen.add(id).size > maxSeenCalls) seen.delete(seen.values().next().value ?? '');
+    if (this.#seenCalls.has(id)) return true;
+    remember(this.#seenCalls, id);
     return false;
   }
+}
+
+function remember(names: Set<string>, name: string): void {
+  if (names.add(name).size > maxSeenCalls) names.delete(names.values().next().value ?? '');
+}
+
+/** The lost relay cannot name the call, so the next one does. */
+function warnOfLostRelay(
+  { name: pool, host }: RelayedPool,
+  fullMethod: string,
+  losses: PageLosses | undefined,
+): void {
+  if (losses === undefined || !new ServerLosses(losses).isSuspect) return;
+  const method = fullMethod.slice(0, maxLoggedMethodLength);
+  const text = `a browser reports that several servers were lost during a call of '${method}' in pool '${pool}'. That call, or another one at those servers, may crash or block them. Check their logs.`;
+  host.log('warn', 'servers lost during call', { text, pool, method });
 }

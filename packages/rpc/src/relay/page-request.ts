@@ -128,7 +128,13 @@ function knownMembers(
     ...routing,
     position,
     prefixes,
-    losses: losses && { total: losses.total, recent: losses.recent, carriedMs: losses.carriedMs },
+    losses: losses && {
+      total: losses.total,
+      recent: losses.recent,
+      carriedMs: losses.carriedMs,
+      survivor: losses.survivor,
+    },
+    lostRelay: body.lostRelay === true,
     journal,
     takeInput,
   };
@@ -187,8 +193,8 @@ function isRequest(body: unknown): body is PageRequest {
 }
 
 function areLossCounts(losses: unknown): boolean {
-  const { total, recent, carriedMs } = losses as Fields;
-  return [total, recent, carriedMs].every(isCount);
+  const { total, recent, carriedMs, survivor = 0 } = losses as Fields;
+  return [total, recent, carriedMs, survivor].every(isCount);
 }
 
 function isPosition(position: unknown): position is PagePosition {

@@ -19,7 +19,7 @@ import type {
   CallOrder,
   CallOutcome,
   CallSession,
-  LossCounts,
+  PageLosses,
   PendingCall,
   SavedSession,
 } from '@rserpool/rpc-engine';
@@ -97,7 +97,7 @@ export class RelayedCall implements CallObserver, FrameSource {
   #segments: number | undefined;
   /** The checksums of the stream's prefixes that the page has. */
   #prefixes: string | undefined;
-  #losses: LossCounts | undefined;
+  #losses: PageLosses | undefined;
   /** Items that the page's reader is known to be through with. */
   #itemsRead: number;
   #isStream = false;
@@ -146,6 +146,10 @@ export class RelayedCall implements CallObserver, FrameSource {
         this.#fail({ code: 'invalid-argument', message: `${method}: ${thrown.message}` }, notDone);
       }
     }
+  }
+
+  get hasLosses(): boolean {
+    return this.#losses !== undefined;
   }
 
   /** A quiet stream that uses the state must notice another call's change too. */
@@ -395,7 +399,12 @@ export class RelayedCall implements CallObserver, FrameSource {
   #tellLosses(): void {
     const counts = this.#pending?.lossCounts;
     if (counts === undefined) return;
-    const losses = { total: counts.total, recent: counts.recent, carriedMs: Math.floor(counts.carriedMs) };
+    const losses = {
+      total: counts.total,
+      recent: counts.recent,
+      carriedMs: Math.floor(counts.carriedMs),
+      survivor: this.#pending?.survivor,
+    };
     if (isDeepStrictEqual(losses, this.#losses)) return;
     this.#losses = losses;
     this.writer.add({ losses });

@@ -1,7 +1,7 @@
 import type { PoolHandle } from '@rserpool/wire';
 import type { Host, Timer } from '../../port/host.ts';
 import type { ElementSelector } from '../search/element-selector.ts';
-import { defaultMaxDeliveryAttempts, firstSuspectLoss, pauseAfterLossMs } from './server-losses.ts';
+import { firstSuspectLoss, LossPauses } from './server-losses.ts';
 import type { LossCounts } from './server-losses.ts';
 import { Survivors } from './survivors.ts';
 
@@ -10,9 +10,8 @@ export const otherServerTimeoutMs = 15_000;
 /** A list that comes later after a loss may name the replacement of the lost server, which has not outlived that loss. */
 const witnessTimeoutMs = 250;
 
-/** The last loss that has a pause by default. */
-const mirroredLoss = defaultMaxDeliveryAttempts - 1;
-
+/** No server has this identifier. */
+const unknownId = 0;
 const nobody: ReadonlySet<number> = new Set();
 
 export interface QuarantineOptions {
@@ -44,8 +43,9 @@ export class Quarantine {
   readonly #losses: Pick<LossCounts, 'recent'>;
   #survivors = new Survivors();
   #pauseEndsAtMs = -Infinity;
-  /** Where the last pause was in its range, from 0 to 1. */
-  #pauseShare: number | undefined;
+  readonly #pauses = new LossPauses();
+  /** The servers that were known at the last loss. */
+  #known = nobody;
   #spared: number | undefined;
   /** The lookup for the servers that were running at the last loss. */
   #witnessLookup: Timer | undefined;
@@ -59,6 +59,17 @@ export class Quarantine {
   /** The server that must not get the work. It is chosen when a pause ends, and is undefined once the count has started again. */
   get spared(): number | undefined {
     return this.#losses.recent >= firstSuspectLoss ? this.#spared : undefined;
+  }
+
+  /** The server that is spared, or is likely to be. Another client continues the work with {@link inherit}. */
+  get survivor(): number | undefined {
+    return this.#spared ?? this.#survivors.oldestOf([...this.#known]);
+  }
+
+  /** Takes a server that has outlived the work's losses at another client. */
+  inherit(survivor: number): void {
+    this.#known = new Set([survivor]);
+    this.#survivors.addLoss(unknownId, this.#known);
   }
 
   get pauseEndsAtMs(): number {
@@ -78,7 +89,8 @@ export class Quarantine {
     else this.#startAgain();
     if (lostId === undefined || recent === 0) return;
     if (lostId === this.#spared) this.#spared = undefined;
-    this.#survivors.addLoss(lostId, selector.rankingOf?.(poolHandle)?.known ?? nobody);
+    this.#known = selector.rankingOf?.(poolHandle)?.known ?? nobody;
+    this.#survivors.addLoss(lostId, this.#known);
     if (isSuspect) this.#lookUpWitnesses();
   }
 
@@ -110,22 +122,16 @@ export class Quarantine {
     };
   }
 
-  /**
-   * The fourth pause mirrors the third: a long one follows a short one, and the reverse. So work that has returned before a culprit, and has
-   * shared its fourth loss, returns after it the next time. With independent pauses, some of many innocent streams would share all five.
-   */
   #beginPause(): void {
     const { host } = this.#options;
-    const { recent } = this.#losses;
-    const mirrored = recent === mirroredLoss ? this.#pauseShare : undefined;
-    this.#pauseShare = mirrored === undefined ? host.randomUint32() / 2 ** 32 : 1 - mirrored;
-    this.#pauseEndsAtMs = host.nowMs() + pauseAfterLossMs(recent, this.#pauseShare);
+    this.#pauseEndsAtMs =
+      host.nowMs() + this.#pauses.afterMs(this.#losses.recent, () => host.randomUint32() / 2 ** 32);
   }
 
   #startAgain(): void {
     this.#survivors = new Survivors();
     this.#pauseEndsAtMs = -Infinity;
-    this.#pauseShare = this.#spared = undefined;
+    this.#spared = undefined;
   }
 
   /** The cache may be old, or have only a part of the pool. */

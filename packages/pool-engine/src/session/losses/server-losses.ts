@@ -9,6 +9,8 @@ export const firstSuspectLoss = 2;
 export const recoveryMs = 60_000;
 /** The longest pause doubles with each loss, from `min` to `max`. */
 const longestPauseMs = { min: 2_000, max: 8_000 };
+/** The last loss that has a pause by default. */
+const mirroredLoss = defaultMaxDeliveryAttempts - 1;
 /** The most servers that a warning names. */
 const maxNamedServers = 5;
 
@@ -91,6 +93,23 @@ export function pauseAfterLossMs(losses: number, random: number): number {
   if (losses < firstSuspectLoss) return 0;
   const longestMs = Math.min(longestPauseMs.max, longestPauseMs.min * 2 ** (losses - firstSuspectLoss));
   return longestMs * (0.25 + 0.75 * random);
+}
+
+/**
+ * The pauses of one piece of work.
+ *
+ * The fourth pause mirrors the third: a long one follows a short one, and the reverse. So work that has returned before a culprit, and has
+ * shared its fourth loss, returns after it the next time. With independent pauses, some of many innocent streams would share all five.
+ */
+export class LossPauses {
+  /** Where the last pause was in its range, from 0 to 1. */
+  #share: number | undefined;
+
+  /** See {@link pauseAfterLossMs}. */
+  afterMs(losses: number, random: () => number): number {
+    this.#share = losses === mirroredLoss && this.#share !== undefined ? 1 - this.#share : random();
+    return pauseAfterLossMs(losses, this.#share);
+  }
 }
 
 /** Does not blame the work, which may only have shared its servers with the culprit. */

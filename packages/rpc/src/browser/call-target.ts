@@ -1,0 +1,19 @@
+import type { CallGroup } from './call-group.ts';
+import type { PageLink } from './page-link.ts';
+import type { PageSession } from './page-session.ts';
+import type { StoredCall, StoredEntry } from './stored-entry.ts';
+
+/** Where calls go. */
+export interface Target {
+  readonly url: string;
+  readonly link: PageLink;
+  readonly group: CallGroup;
+  readonly session: PageSession | undefined;
+  /** The journals of unfinished calls that have a key and no session. */
+  readonly journals: Map<string, StoredEntry>;
+}
+
+/** What to call. `CallPurpose` explains the variants. */
+export type CallSpec =
+  | { readonly purpose: 'call'; readonly method: string; readonly input: unknown }
+  | { readonly purpose: 'resume' | 'finish'; readonly call: StoredCall; readonly holder: PageSession };
