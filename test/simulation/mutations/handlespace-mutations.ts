@@ -20,7 +20,7 @@ export const handlespaceMutations: readonly Mutation[] = [
     name: 'removed-element-stays-in-policy-order',
     broken: 'a removed element can still be selected',
     file: 'handlespace/pool.ts',
-    from: '    this.order.remove(element);\n',
+    from: '      if (!isSlow(element)) this.order.remove(element);\n',
     to: '',
   },
   {
