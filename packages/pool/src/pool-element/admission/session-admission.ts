@@ -200,7 +200,7 @@ export class SessionAdmission implements SliceWaiter, HeldSession {
     if (this.#takenCount === 0 && this.#unfinished.length > 0) return this.#verdictOnOpening(arrival, nowMs);
     if (!session.canNotify() || (!isRequest && !session.hasCommits)) return this.#begin(timeoutMs, nowMs);
     if (this.#wait === 'slice' || this.#wait === 'room') return 'wait';
-    if (this.#wait === 'nothing' && !this.#load.slices.isOpen(nowMs)) return this.#awaitSlice(arrival, nowMs);
+    if (this.#wait === 'nothing' && !this.#load.slices.enter(nowMs)) return this.#awaitSlice(arrival, nowMs);
     if (isRequest) {
       if (this.#isTooLate(arrival, nowMs)) return this.#refuse(arrival, 'too-late');
       return this.#load.admits(timeoutMs, nowMs)

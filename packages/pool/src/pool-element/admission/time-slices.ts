@@ -21,14 +21,19 @@ export class TimeSlices {
   #sliceEndsAtMs = -Infinity;
   /** The moving average of the time for which a waiter has blocked the event loop. */
   #blockingMs = 0;
-  #isScheduled = false;
+  /** Whether the event loop has had no turn since the slice began. Sessions wait only while this holds. */
+  #awaitsTurn = false;
 
   constructor(host: Host) {
     this.#host = host;
   }
 
-  isOpen(nowMs: number): boolean {
-    return nowMs < this.#sliceEndsAtMs;
+  /** @returns false if a loop must wait before it takes a message */
+  enter(nowMs: number): boolean {
+    if (nowMs < this.#sliceEndsAtMs) return true;
+    if (this.#awaitsTurn) return false;
+    this.#beginSlice(nowMs);
+    return true;
   }
 
   /** How long a new waiter would wait. */
@@ -43,31 +48,33 @@ export class TimeSlices {
 
   add(waiter: SliceWaiter, nowMs: number): void {
     this.#waiting.set(waiter, nowMs);
-    if (this.#isScheduled) return;
-    this.#isScheduled = true;
-    setImmediate(this.#beginSlice);
   }
 
   remove(waiter: SliceWaiter): void {
     this.#waiting.delete(waiter);
   }
 
-  readonly #beginSlice = (): void => {
-    const nowMs = this.#host.nowMs();
+  #beginSlice(nowMs: number): void {
     this.#sliceEndsAtMs = nowMs + sliceMs;
+    this.#awaitsTurn = true;
+    setImmediate(this.#onTurn);
+  }
+
+  readonly #onTurn = (): void => {
+    this.#awaitsTurn = false;
+    if (this.#waiting.size === 0) return;
+    const nowMs = this.#host.nowMs();
+    this.#beginSlice(nowMs);
     this.#wakeNext(nowMs);
   };
 
   #wakeNext(nowMs: number): void {
     const [waiter] = this.#waiting.keys();
-    if (waiter === undefined) this.#isScheduled = false;
-    else if (!this.isOpen(nowMs)) setImmediate(this.#beginSlice);
-    else {
-      this.#waiting.delete(waiter);
-      // A tick that a microtask has queued runs after all microtasks, and so after the synchronous work on the message.
-      queueMicrotask(() => nextTick(() => this.#onWaiterDone(nowMs)));
-      waiter.onSlice();
-    }
+    if (waiter === undefined || nowMs >= this.#sliceEndsAtMs) return;
+    this.#waiting.delete(waiter);
+    // A tick that a microtask has queued runs after all microtasks, and so after the synchronous work on the message.
+    queueMicrotask(() => nextTick(() => this.#onWaiterDone(nowMs)));
+    waiter.onSlice();
   }
 
   #onWaiterDone(wokenAtMs: number): void {
