@@ -5,9 +5,12 @@ import { poisonRows } from '../../../../packages/testkit/src/failure-table/poiso
 import type { PoisonRow } from '../../../../packages/testkit/src/failure-table/poison-table.ts';
 import { integerFrom, readOptions, refuse } from '../../../../scripts/command-line.ts';
 import { preparePrograms } from '../programs-folder.ts';
+import { InnocentSite, innocentRows } from './innocent-site.ts';
+import type { InnocentRow } from './innocent-site.ts';
 import { PoisonSite } from './poison-site.ts';
 
-const help = `Counts the servers that one request kills, for each kind of client. It needs root and "npm run pack".
+const help = `Counts the servers that one request kills, for each kind of client, and checks that innocent calls survive.
+It needs root and "npm run pack".
 
   npx tsx test/faults/failure-table/poison/main.ts [OPTIONS]
 
@@ -26,18 +29,19 @@ const options = readOptions(help, {
   row: { type: 'string', default: '' },
   jobs: { type: 'string', default: '12' },
 });
-const rows = poisonRows.filter(({ name }) => new RegExp(options.row).test(name));
-if (rows.length === 0) refuse(`--row: expected one of\n${poisonRows.map(({ name }) => name).join('\n')}`);
+const allRows = [...innocentRows, ...poisonRows];
+const rows = allRows.filter(({ name }) => new RegExp(options.row).test(name));
+if (rows.length === 0) refuse(`--row: expected one of\n${allRows.map(({ name }) => name).join('\n')}`);
 const lanes = pLimit(integerFrom(1, 'jobs', options.jobs));
 // Rows start one at a time, so that their many new processes do not starve the rows that are running.
 const oneAtATime = pLimit(1);
 
-const programs = ['client', 'server'].map((name) => join(import.meta.dirname, `programs/${name}.ts`));
+const programs = ['client', 'innocents', 'server'].map((name) => join(import.meta.dirname, `programs/${name}.ts`));
 const { folder, environment } = await preparePrograms(programs, options);
 execFileSync('prlimit', [`--pid=${process.pid}`, '--core=0']); // an exhausted heap would dump core
 
-async function run(row: PoisonRow): Promise<void> {
-  const site = new PoisonSite(row, folder, environment);
+async function run(row: PoisonRow | InnocentRow): Promise<void> {
+  const site = 'event' in row ? new InnocentSite(row, folder, environment) : new PoisonSite(row, folder, environment);
   const problems = await oneAtATime(() => site.open())
     .then(() => site.check())
     .catch((error: unknown) => [String(error)]);
@@ -48,7 +52,7 @@ async function run(row: PoisonRow): Promise<void> {
 }
 
 // The rows that wait longest come first, so that all lanes end together.
-const waits = ({ death, cost }: PoisonRow): number => (death === 'block' ? cost.least : 0);
+const waits = (row: PoisonRow | InnocentRow): number => ('death' in row && row.death === 'block' ? row.cost.least : 0);
 await lanes.map(
   rows.toSorted((one, other) => waits(other) - waits(one)),
   run,

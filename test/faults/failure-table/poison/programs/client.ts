@@ -90,8 +90,10 @@ function outcomeOf(thrown: unknown): Outcome {
 }
 
 const name = process.argv[2] as PoisonClientName;
-const culprit = await opens[name](poisonClients[name]);
-const bystander = await opens[name](poisonClients[name]);
+/** A second argument replaces the client's usual service. */
+const service = (process.argv[3] ?? poisonClients[name].service) as PoisonClient['service'];
+const culprit = await opens[name]({ ...poisonClients[name], service });
+const bystander = await opens[name]({ ...poisonClients[name], service });
 for await (const event of createInterface({ input: process.stdin })) {
   const requester = event.startsWith('bystander') ? bystander : culprit;
   void (event === 'poison' ? requester.askPoison() : requester.askHarmless())

@@ -7,13 +7,17 @@ import { served } from './setting.ts';
 
 /** Lets earlier answers leave the process first, so that the progress of each call is the same in every run. */
 async function dieSoon(): Promise<never> {
-  await sleep(200);
+  await sleep(Number(process.env['DEATH_DELAY_MS'] ?? 200));
   return die();
 }
 
 export class Methods {
   ping(): string {
     return served;
+  }
+
+  work(): Promise<string> {
+    return sleep(1_000, served);
   }
 
   kill(input: string): Promise<string> {

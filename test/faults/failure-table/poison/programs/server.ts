@@ -20,6 +20,7 @@ async function serveCalls(): Promise<unknown> {
   const [{ serve }, { Methods }] = await Promise.all([import('rserpool/rpc'), import('./methods.ts')]);
   const methods = [
     'ping',
+    'work',
     'kill',
     'killBeforeItems',
     'killAfterItems',
