@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'rserpool/rpc';
 import type { Methods } from './methods.ts';
 import { log } from './requester.ts';
-import { pool } from './setting.ts';
+import { patienceMs, pool } from './setting.ts';
 
 const sessions = connect<typeof Methods>(pool, { log });
 const failures: string[] = [];
@@ -21,6 +21,7 @@ async function keepCalling(index: number): Promise<void> {
   while (!phase.isOver) await sessions.session().work().catch(onFailure);
 }
 
+await sessions.session().ping(undefined, { timeoutMs: patienceMs }); // many processes start at once
 for (let count = 0; count < 300; count++) subscribe().catch(onFailure);
 const callers = Array.from({ length: 30 }, (_, index) => keepCalling(index));
 await sessions.session().work();
