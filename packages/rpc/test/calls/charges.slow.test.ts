@@ -210,9 +210,9 @@ async function startShop(ledger: Ledger) {
       ? () => serve<object>('carts', SecondCart, { ...options, migrate, around: retriesIn('server') })
       : () => serve('carts', FirstCart, options);
     server = server.then(async (last) => {
-      const next = await start();
+      // In this order no server outlives a crash, so a stream that meets several of them need not stay off the only one.
       await last.abort();
-      return next;
+      return start();
     });
     await server;
   };
