@@ -19,7 +19,10 @@ export interface InnocentRow {
 const poisons = ['call', 'call that a hook retries', 'live stream', 'call with steps'] as const;
 
 export const innocentRows: readonly InnocentRow[] = [
-  ...poisons.map((client): InnocentRow => ({ name: `innocents, ${client}`, event: { kind: 'poison', client } })),
+  ...poisons.map((client): InnocentRow => ({
+    name: `innocents, ${client}`,
+    event: { kind: 'poison', client },
+  })),
   { name: 'innocents, two of three die', event: { kind: 'two die' } },
   { name: 'innocents, deploy by SIGTERM', event: { kind: 'deploy', signal: 'SIGTERM' } },
   { name: 'innocents, deploy by SIGKILL', event: { kind: 'deploy', signal: 'SIGKILL' } },
@@ -71,7 +74,9 @@ export class InnocentSite {
     await sleep(watchMs);
     innocents.input('end\n');
     const { failures } = (await innocents.event('end')) as unknown as { failures: string[] };
-    return failures.length === 0 ? problems : [...problems, `${failures.length} failed, such as ${failures[0]}`];
+    return failures.length === 0
+      ? problems
+      : [...problems, `${failures.length} failed, such as ${failures[0]}`];
   }
 
   close(): Promise<void> {
@@ -97,16 +102,16 @@ export class InnocentSite {
   }
 
   async #poison(client: PoisonClientName, servers: readonly CliProcess[]): Promise<string[]> {
-    const culprit = this.#machine.runNode(
-      [client, 'class'],
-      this.#environment,
-      { program: join(this.#folder, 'client.mjs') },
-    );
+    const culprit = this.#machine.runNode([client, 'class'], this.#environment, {
+      program: join(this.#folder, 'client.mjs'),
+    });
     await sleep(subscriptionAgeMs);
     culprit.input('poison\n');
     const { result } = (await culprit.event('poison')) as unknown as Outcome;
     const problems = result === 'gave-up' ? [] : [`expected gave-up, got ${result}`];
-    return servers.some((server) => !this.#ended.has(server)) ? problems : [...problems, 'no server was spared'];
+    return servers.some((server) => !this.#ended.has(server))
+      ? problems
+      : [...problems, 'no server was spared'];
   }
 
   async #startServer(place: number, delayMs = 0): Promise<CliProcess> {

@@ -36,12 +36,15 @@ const lanes = pLimit(integerFrom(1, 'jobs', options.jobs));
 // Rows start one at a time, so that their many new processes do not starve the rows that are running.
 const oneAtATime = pLimit(1);
 
-const programs = ['client', 'innocents', 'server'].map((name) => join(import.meta.dirname, `programs/${name}.ts`));
+const programs = ['client', 'innocents', 'server'].map((name) =>
+  join(import.meta.dirname, `programs/${name}.ts`),
+);
 const { folder, environment } = await preparePrograms(programs, options);
 execFileSync('prlimit', [`--pid=${process.pid}`, '--core=0']); // an exhausted heap would dump core
 
 async function run(row: PoisonRow | InnocentRow): Promise<void> {
-  const site = 'event' in row ? new InnocentSite(row, folder, environment) : new PoisonSite(row, folder, environment);
+  const site =
+    'event' in row ? new InnocentSite(row, folder, environment) : new PoisonSite(row, folder, environment);
   const problems = await oneAtATime(() => site.open())
     .then(() => site.check())
     .catch((error: unknown) => [String(error)]);
@@ -52,7 +55,8 @@ async function run(row: PoisonRow | InnocentRow): Promise<void> {
 }
 
 // The rows that wait longest come first, so that all lanes end together.
-const waits = (row: PoisonRow | InnocentRow): number => ('death' in row && row.death === 'block' ? row.cost.least : 0);
+const waits = (row: PoisonRow | InnocentRow): number =>
+  'death' in row && row.death === 'block' ? row.cost.least : 0;
 await lanes.map(
   rows.toSorted((one, other) => waits(other) - waits(one)),
   run,
