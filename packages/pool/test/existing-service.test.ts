@@ -64,7 +64,7 @@ test('the name of a server on another machine is resolved every 5 s', async () =
   const lookupsAtMs = [];
   for (; nowMs <= 12_000; nowMs += 100) {
     lookup.mockClear();
-    await server.works(() => Promise.resolve(true), undefined);
+    await server.works(() => Promise.resolve(true), undefined, AbortSignal.abort());
     await setImmediate();
     if (lookup.mock.calls.some(([name]) => name === 'db.test')) lookupsAtMs.push(nowMs);
   }

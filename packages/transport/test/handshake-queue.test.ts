@@ -40,7 +40,7 @@ test('peers that are silent, or stop in their first record, keep nobody out', as
     timing: { handshakeTimeoutMs: 600_000 },
   });
   for (let count = 0; count < 40; count++) {
-    const socket = connect(echo.endpoint.local.port, '127.0.0.1').on('error', () => undefined);
+    const socket = connect(echo.local.port, '127.0.0.1').on('error', () => undefined);
     onTestFinished(() => void socket.destroy());
     await once(socket, 'connect');
     if (count % 2 === 0) socket.write(Uint8Array.of(22, 3, 1));
@@ -52,7 +52,7 @@ test('peers that are silent, or stop in their first record, keep nobody out', as
 
 test('a silent peer is hung up on', async () => {
   const echo = await EchoEndpoint.open({ tls, queueHandshakes: true, timing: { handshakeTimeoutMs: 1 } });
-  await once(connect(echo.endpoint.local.port, '127.0.0.1').resume(), 'close');
+  await once(connect(echo.local.port, '127.0.0.1').resume(), 'close');
   await until(() => echo.log.length > 0);
   expect(echo.log).toMatchObject([{ text: 'TLS: the peer has sent nothing within 1 ms' }]);
 });

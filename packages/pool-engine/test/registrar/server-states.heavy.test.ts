@@ -13,6 +13,7 @@ import type { TestRegistrar } from './support/registrar-world.ts';
 const labels = { zone: 'a' };
 const described = {
   serving: { labels, state: 'serving' },
+  slow: { labels, state: 'serving', check: 'slow', reason: 'no answer' },
   sick: { labels, state: 'serving', unfit: 'sick', reason: 'no database' },
   expired: { labels, unfit: 'expired' },
   drained: { labels, state: 'drained' },
@@ -169,7 +170,7 @@ test.each([
 });
 
 const index = fc.integer({ min: 0, max: 2 });
-const anyState = fc.constantFrom<ServerState>('serving', 'sick', 'expired', 'drained', 'leaving');
+const anyState = fc.constantFrom<ServerState>('serving', 'slow', 'sick', 'expired', 'drained', 'leaving');
 const step = fc.record({
   fault: fc.constantFrom('none', 'none', 'restart', 'cut peers', 'cut server'),
   one: index,
