@@ -4,6 +4,7 @@ import {
   callSuite,
   commitSuite,
   failureSuite,
+  overloadSuite,
   partitionSuite,
   poolSuite,
   roamingSuite,
@@ -22,6 +23,7 @@ test/simulation/mutations/seeds.json. That world must hold without the mutation.
 Options
   --sctp, --calls, --sara   these engines instead
   --steps                   steps, tokens and streams instead
+  --overload                admission control instead
   --only NAME               one mutation; can be repeated
   --save                    keep the seeds that were found, which makes the next run faster
   --workers N               processes (2)
@@ -32,13 +34,14 @@ Example
 Exit code 1: a mutation was not caught; 2: wrong options.
 `;
 
-const { save, only, workers, sctp, calls, steps, sara } = readOptions(help, {
+const { save, only, workers, sctp, calls, steps, overload, sara } = readOptions(help, {
   save: { type: 'boolean', default: false },
   only: { type: 'string', multiple: true, default: [] },
   workers: { type: 'string', default: '2' },
   sctp: { type: 'boolean', default: false },
   calls: { type: 'boolean', default: false },
   steps: { type: 'boolean', default: false },
+  overload: { type: 'boolean', default: false },
   sara: { type: 'boolean', default: false },
 });
 const suites = sara
@@ -49,7 +52,9 @@ const suites = sara
       ? [callSuite]
       : steps
         ? [stepSuite]
-        : [poolSuite, partitionSuite, commitSuite, failureSuite];
+        : overload
+          ? [overloadSuite]
+          : [poolSuite, partitionSuite, commitSuite, failureSuite];
 const names = suites.flatMap(({ mutations }) => mutations.map(({ name }) => name));
 const unknown = only.filter((name) => !names.includes(name));
 if (unknown.length > 0)

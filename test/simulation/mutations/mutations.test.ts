@@ -6,6 +6,7 @@ import {
   callSuite,
   commitSuite,
   failureSuite,
+  overloadSuite,
   partitionSuite,
   poolSuite,
   roamingSuite,
@@ -33,7 +34,7 @@ describe('mutations', () => {
         ...failureSuite.mutations,
       ],
     ],
-    ['rpc-engine', [...callSuite.mutations, ...stepSuite.mutations]],
+    ['rpc-engine', [...callSuite.mutations, ...stepSuite.mutations, ...overloadSuite.mutations]],
     ['sara', [...saraSuite.mutations, ...roamingSuite.mutations]],
     ['sctp', sctpSuite.mutations],
   ])('of %s', (of, all) => {
@@ -48,7 +49,10 @@ describe('mutations', () => {
   });
 
   it.each([
-    ['pools and calls', [poolSuite, partitionSuite, commitSuite, failureSuite, callSuite, stepSuite]],
+    [
+      'pools and calls',
+      [poolSuite, partitionSuite, commitSuite, failureSuite, callSuite, stepSuite, overloadSuite],
+    ],
     ['sara', [saraSuite, roamingSuite]],
     ['sctp', [sctpSuite]],
   ])('of %s have names of their own', (_, suites) => {

@@ -5,6 +5,7 @@ import { commitMutations } from './commit-mutations.ts';
 import { failureMutations } from './failure-mutations.ts';
 import { handlespaceMutations } from './handlespace-mutations.ts';
 import type { Mutation } from './mutation.ts';
+import { overloadMutations } from './overload-mutations.ts';
 import { partitionMutations } from './partition-mutations.ts';
 import { registrarMutations } from './registrar-mutations.ts';
 import { roamingMutations } from './roaming-mutations.ts';
@@ -25,7 +26,16 @@ export interface MutationSuite {
   readonly mutations: readonly Mutation[];
   /** Which worlds try-mutation.mjs runs. */
   readonly worlds:
-    'mixed' | 'partitions' | 'failures' | 'sctp' | 'calls' | 'commits' | 'steps' | 'sara' | 'roaming';
+    | 'mixed'
+    | 'partitions'
+    | 'failures'
+    | 'sctp'
+    | 'calls'
+    | 'commits'
+    | 'steps'
+    | 'overload'
+    | 'sara'
+    | 'roaming';
   /** Of a world: virtual minutes with faults of a mixed world, seconds of a world of calls, commits or steps, faults of a world of SARA; for SCTP, a factor. */
   readonly length: number;
   /** Worlds that a mutation may survive before it counts as not caught. */
@@ -94,6 +104,14 @@ export const stepSuite: MutationSuite = {
   worlds: 'steps',
   length: 3,
   seeds: 500,
+};
+
+export const overloadSuite: MutationSuite = {
+  package: 'rpc-engine',
+  mutations: overloadMutations,
+  worlds: 'overload',
+  length: 1,
+  seeds: 100,
 };
 
 export const roamingSuite: MutationSuite = {

@@ -4,6 +4,7 @@ import { register } from 'node:module';
 
 const { module, worlds, length, seeds } = JSON.parse(process.argv[2]);
 if (module !== undefined) register('./mutation-hook.mjs', import.meta.url, { data: module });
+if (worlds === 'overload') await import('../worlds/overload-world/node-stand-ins.ts'); // before the library
 const { runCallWorld, runCommitWorld, runFailureWorld, runMixedWorld, runPartitionWorld, runSctpWorld } =
   await import('@rserpool/testkit');
 const { WorldViolation } = await import('@rserpool/virtual-network');
@@ -15,6 +16,8 @@ const runWorld = {
   calls: (seed) => runCallWorld(seed, { seconds: length }),
   commits: (seed) => runCommitWorld(seed, { seconds: length }),
   steps: async (seed) => (await import('../worlds/step-world/run-step-world.ts')).runStepWorld(seed, length),
+  overload: async (seed) =>
+    (await import('../worlds/overload-world/run-overload-world.ts')).runOverloadWorld(seed),
   sara: async (seed) =>
     (await import('../../../packages/sara/test/call-world.ts')).runCallWorld(seed, length),
   roaming: async (seed) =>
