@@ -1,10 +1,13 @@
 import type { Socket } from 'node:net';
-import { clearTimeout, setImmediate, setTimeout } from '@rserpool/runtime';
+import { clearTimeout, performance, setImmediate, setTimeout } from '@rserpool/runtime';
 
 /** Handshakes that begin in one turn of the event loop. The next turn finishes those whose peers have answered. */
 const handshakesPerTurn = 4;
-/** Node accepts one connection in each turn. While more come, handshakes wait for at most this many turns. */
-const maxAcceptingTurns = 32;
+/**
+ * Node accepts one connection in each turn, and every client that has got in makes turns longer. So while more connections come, the first
+ * handshakes of a crowd wait for up to this time. That is well within the time for which clients wait.
+ */
+const maxAcceptingMs = 4_000;
 /** A waiting connection is no longer read beyond this, which is more than any ClientHello needs. */
 const maxWaitingBytes = 32_768;
 
@@ -30,7 +33,8 @@ export class HandshakeQueue {
   readonly #waiting = new Set<() => void>();
   #isScheduled = false;
   #hasAccepted = false;
-  #acceptingTurns = 0;
+  /** When the queue last stopped being empty. */
+  #filledAtMs = 0;
 
   constructor(options: HandshakeQueueOptions) {
     this.#options = options;
@@ -51,6 +55,7 @@ export class HandshakeQueue {
       clearTimeout(silence);
       chunks.push(chunk);
       if (connection.bytesRead > maxWaitingBytes) connection.pause();
+      if (this.#waiting.size === 0) this.#filledAtMs = performance.now();
       this.#waiting.add(start);
       this.#schedule();
     };
@@ -79,9 +84,9 @@ export class HandshakeQueue {
   }
 
   #takeTurn(): void {
-    this.#acceptingTurns = this.#hasAccepted ? this.#acceptingTurns + 1 : 0;
+    const isAccepting = this.#hasAccepted && performance.now() - this.#filledAtMs < maxAcceptingMs;
     this.#hasAccepted = false;
-    if (this.#acceptingTurns % maxAcceptingTurns !== 0) return;
+    if (isAccepting) return;
     for (const start of [...this.#waiting].slice(-handshakesPerTurn).reverse()) {
       this.#waiting.delete(start);
       start();
