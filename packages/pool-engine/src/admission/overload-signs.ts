@@ -30,7 +30,9 @@ export class OverloadSigns {
   #lowest: Point = { concurrency: Infinity, latencyMs: 0, atMs: 0 };
   /** The highest concurrency at the present latency. */
   #peak: Point = { concurrency: 0, latencyMs: 0, atMs: 0 };
+  /** Whether the averages have grown since then, and whether the last handler has taken longer than those then. */
   #hasGrown = false;
+  #isRising = false;
 
   constructor(recent: RecentHandlers) {
     this.#recent = recent;
@@ -39,7 +41,7 @@ export class OverloadSigns {
   showQueue(running: number): boolean {
     const { count, perMs, allowedMs, usualMs, areLate } = this.#recent;
     const isFarTooLong =
-      usualMs > 0 && count >= early.evidence && running / perMs > early.timeouts * allowedMs;
+      this.#isRising && usualMs > 0 && count >= early.evidence && running / perMs > early.timeouts * allowedMs;
     return isFarTooLong || (count >= evidence && (this.#hasGrown || areLate));
   }
 
@@ -51,6 +53,7 @@ export class OverloadSigns {
     const { concurrency, latencyMs } = this.#recent;
     const point = { concurrency, latencyMs, atMs: nowMs };
     this.#noteGrowth(point, sample.allowedMs);
+    this.#isRising = sample.tookMs > growth.latency * this.#lowest.latencyMs;
     const change = latencyMs / this.#peak.latencyMs;
     const isSameLatency = change >= sameLatency.from && change <= sameLatency.to;
     if (!isLimiting || !isSameLatency || concurrency > this.#peak.concurrency) this.#peak = point;

@@ -3,7 +3,7 @@ import { BusyMap, SharedLimit } from '@rserpool/pool-engine/internal';
 import type { BusyValues } from '@rserpool/pool-engine/internal';
 import type { InputBudgets } from '../memory-budget.ts';
 import { Admission } from './admission/admission.ts';
-import type { AdmissionOwner } from './admission/admission.ts';
+import type { AdmissionOwner, CallTimes } from './admission/admission.ts';
 import { MethodLoad, streamPatienceMs } from './admission/method-load.ts';
 import { QueueForecast } from './admission/queue-forecast.ts';
 import { Rooms } from './admission/rooms.ts';
@@ -38,15 +38,10 @@ const sliceMs = 10;
 const supersededShare = 1 / 4;
 
 /** A call that waits for nothing but room. */
-export interface ScheduledCall {
+export interface ScheduledCall extends CallTimes {
   readonly method: string;
-  /** Since when it could have run. */
-  readonly readyAtMs: number;
-  readonly deadlineMs: number;
   /** It continues earlier work, or its caller has asked to wait without limit. It is not rejected for a queue that is merely long. */
   readonly isPatient?: boolean;
-  /** The application has given this call a timeout of its own. */
-  readonly isDeadlineFirm?: boolean;
   /** How long its caller lets the event loop stand. */
   readonly maxBlockMs?: number;
   /** @returns true if it cannot run for a reason of its own; it is then added again later */
@@ -173,6 +168,12 @@ export class CallScheduler implements AdmissionOwner {
     this.onCallsChange?.();
   }
 
+  /** The caller of a call that has not started has timed out. */
+  onTimeoutInQueue(call: ScheduledCall): void {
+    if (call.isDeadlineFirm === true || !this.#queue.has(call)) return;
+    this.#loadOf(call.method).signalTimeout.onTimeout(this.host.nowMs() - call.readyAtMs);
+  }
+
   onExpiry(): void {
     if (this.#queue.size > 0) this.rooms.expire(this.#hasQueue);
   }
@@ -241,7 +242,7 @@ export class CallScheduler implements AdmissionOwner {
     const load = this.#loadOf(call.method);
     const isAdmitted =
       !this.#isTooLate(call, load.usualMs ?? sliceMs, nowMs) &&
-      (call.isPatient === true || load.admits(patienceOf(call, load), nowMs));
+      (call.isPatient === true || load.admits(declaredPatienceOf(call, load), nowMs));
     if (isAdmitted) this.#start(call, load, nowMs);
     else call.shed();
     return isAdmitted;
@@ -262,8 +263,8 @@ export class CallScheduler implements AdmissionOwner {
         this.#begunMs = 0;
         this.#startNext();
       });
-    const room = this.rooms.take(load, call.maxBlockMs ?? Infinity, nowMs);
-    call.start(new Admission(this, room, call.deadlineMs - call.readyAtMs, call.isDeadlineFirm === true));
+    const room = this.rooms.take(load, Math.min(call.maxBlockMs ?? Infinity, patienceOf(call, load) / 3), nowMs);
+    call.start(new Admission(this, room, call));
     this.rooms.onStarted(room);
   }
 
@@ -283,7 +284,12 @@ export class CallScheduler implements AdmissionOwner {
 }
 
 /** How long a call may take, or a stream until its first item, before it is better rejected. */
-function patienceOf({ readyAtMs, deadlineMs, isPatient }: ScheduledCall, load: MethodLoad): number {
-  if (isPatient === true) return Infinity;
+function patienceOf(call: ScheduledCall, load: MethodLoad): number {
+  if (call.isPatient === true) return Infinity;
+  const learnedMs = call.isDeadlineFirm === true ? Infinity : load.signalTimeout.timeoutMs;
+  return Math.min(declaredPatienceOf(call, load), learnedMs);
+}
+
+function declaredPatienceOf({ readyAtMs, deadlineMs }: ScheduledCall, load: MethodLoad): number {
   return deadlineMs === Infinity && load.hasStreams ? streamPatienceMs : deadlineMs - readyAtMs;
 }

@@ -288,7 +288,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   cancel(departure?: Departure, hasTimedOut = false): void {
     this.#tally.count(hasTimedOut ? 'timeout' : 'cancelled');
     this.#departure = departure;
-    if (hasTimedOut) this.#admission?.onCallerTimeout(this.host.nowMs() - this.#readyAtMs);
+    if (hasTimedOut) this.#onCallerTimeout();
     if (this.journal?.isUnused === true && (departure?.items ?? 0) === 0) {
       this.journal.outcome = 'withdrawn';
       this.abandon({ code: callFailures.withdrawn, message: 'the call was aborted before its first step' });
@@ -438,6 +438,14 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
       if (this.#departure !== undefined) this.onCredit(Infinity);
       this.journal.load(this.#session.kept !== undefined, runHandler);
     }
+  }
+
+  /** A timeout before the declared deadline is that of a signal. */
+  #onCallerTimeout(): void {
+    const waitedMs = this.host.nowMs() - this.#readyAtMs;
+    if (waitedMs >= 0.9 * (this.head.left ?? Infinity)) return;
+    if (this.#admission === undefined) this.#link.options.scheduler.onTimeoutInQueue(this);
+    else this.#admission.onCallerTimeout();
   }
 
   /** The default timeout counts from the last step, so each step is judged by itself. */

@@ -14,22 +14,31 @@ export interface AdmissionOwner {
   onExpiry(): void;
 }
 
+export interface CallTimes {
+  /** Since when it could have run. */
+  readonly readyAtMs: number;
+  readonly deadlineMs: number;
+  /** The application has given this call a timeout of its own. */
+  readonly isDeadlineFirm?: boolean;
+}
+
 /** A call that may run. It tells the server's limits what its handler does, until that has ended or has yielded its first item. */
 export class Admission {
   readonly #owner: AdmissionOwner;
   readonly #room: Room;
-  /** The application has given the call a timeout of its own. */
+  readonly #readyAtMs: number;
   readonly #isDeadlineFirm: boolean;
   #wait: Wait | undefined;
   #steps = 0;
   #hasTimedOut = false;
 
-  /** @param timeoutMs Infinity if the handler's duration says nothing about load */
-  constructor(owner: AdmissionOwner, room: Room, timeoutMs: number, isDeadlineFirm: boolean) {
-    this.#isDeadlineFirm = isDeadlineFirm;
+  constructor(owner: AdmissionOwner, room: Room, { readyAtMs, deadlineMs, isDeadlineFirm }: CallTimes) {
     this.#owner = owner;
     this.#room = room;
-    this.#wait = room.load.beginWait('handler', { timeoutMs, isAssumed: false }, room.takenAtMs);
+    this.#readyAtMs = readyAtMs;
+    this.#isDeadlineFirm = isDeadlineFirm === true;
+    const patience = { timeoutMs: deadlineMs - readyAtMs, isAssumed: false };
+    this.#wait = room.load.beginWait('handler', patience, room.takenAtMs);
   }
 
   get startedAtMs(): number {
@@ -57,10 +66,11 @@ export class Admission {
     this.#owner.onExpiry();
   }
 
-  onCallerTimeout(afterMs: number): void {
+  onCallerTimeout(): void {
     const isWaiting = this.#wait !== undefined || this.#steps > 0;
     this.#hasTimedOut = true;
-    if (isWaiting && !this.#isDeadlineFirm) this.#room.load.signalTimeout.onTimeout(afterMs);
+    if (!isWaiting || this.#isDeadlineFirm) return;
+    this.#room.load.signalTimeout.onTimeout(this.#owner.host.nowMs() - this.#readyAtMs);
   }
 
   ignoreDuration(): void {
@@ -86,7 +96,7 @@ export class Admission {
     this.#wait = undefined;
     const { signalTimeout } = this.#room.load;
     const isAnswered = !this.#hasTimedOut && !isCutShort;
-    if (isAnswered && !this.#isDeadlineFirm) signalTimeout.onAnswer(nowMs - this.startedAtMs, this.#steps);
+    if (isAnswered && !this.#isDeadlineFirm) signalTimeout.onAnswer(nowMs - this.#readyAtMs, this.#steps);
     this.#end(wait, signalTimeout.timeoutMs, isCutShort, nowMs);
     this.#owner.rooms.finish(this.#room, nowMs);
   }

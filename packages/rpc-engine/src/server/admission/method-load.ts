@@ -39,7 +39,7 @@ export class MethodLoad {
   get weight(): 'light' | 'heavy' | 'other' {
     const costMs = this.loopCost.startMs + this.loopCost.laterMs;
     if (costMs >= loopCostMs.heavy) return 'heavy';
-    return this.usualMs !== undefined && costMs < loopCostMs.light ? 'light' : 'other';
+    return costMs < loopCostMs.light ? 'light' : 'other';
   }
 
   /** Steps are never rejected, so a call is admitted only if its steps would be in time too. */
