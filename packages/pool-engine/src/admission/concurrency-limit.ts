@@ -95,6 +95,11 @@ export class ConcurrencyLimit {
     if (this.#mode === 'lifted' && sample.tookMs < sample.allowedMs) recent.forgetLateness();
   }
 
+  /** No work is delayed any more, so what comes next is no evidence of the same queue. */
+  onNoDelay(nowMs: number): void {
+    if (!this.isRejecting(nowMs)) this.#recent.restart();
+  }
+
   get #floorMs(): number {
     const { allowedMs, usualMs, areLate } = this.#recent;
     const noLoadMs = areLate ? usualMs : Math.max(usualMs, this.#slowMs);

@@ -60,7 +60,7 @@ export class Latency {
 
   #looksQueued(latencyMs: number, { timeoutMs, isInOrder, overloadMs }: Circumstances): boolean {
     const { usualMs, isDelayed } = this;
-    if (!isInOrder && !isDelayed) return false;
+    if (!isInOrder && !(isDelayed && overloadMs !== undefined)) return false;
     if (overloadMs !== undefined && latencyMs < togetherShare * overloadMs) return false;
     // A limit that works keeps the queue short. If that set the operation free, the queue would be back at once.
     if (overloadMs !== undefined && isDelayed && isInOrder) return true;

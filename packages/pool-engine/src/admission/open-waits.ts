@@ -3,9 +3,9 @@ import { BusyMap } from '../structures/busy-map.ts';
 /** A wait that has lasted this many timeouts probably hangs, and no longer counts. */
 const overdueTimeouts = 3;
 /** A wait has ended in order if it was nearly as old as the oldest one, or much older than the average: a straggler changes only the first. */
-const inOrderAge = { ofOldest: 0.7, ofMean: 1.4 };
-/** What a wait out of order costs the lead of those in order, and the lead that is evidence of a queue. */
-const lead = { penalty: 3, evidence: 8 };
+const inOrderAge = { ofOldest: 0.75, ofMean: 1.4 };
+/** What a wait out of order costs the lead of those in order, the lead that is evidence of a queue, and what is kept of it without a delay. */
+const lead = { penalty: 3, evidence: 8, withoutDelay: 1 };
 
 interface OpenWait {
   readonly startedAtMs: number;
@@ -50,21 +50,30 @@ export class OpenWaits {
     this.dropOverdue(wait.startedAtMs);
   }
 
-  /** @param isQuick it has ended so soon that its order says nothing */
-  end(wait: OpenWait, isQuick: boolean, nowMs: number): void {
-    if (!isQuick) this.#noteOrder(wait, nowMs);
+  /**
+   * @param isQuick it has ended so soon that its order says nothing
+   * @returns whether it was about the oldest
+   */
+  end(wait: OpenWait, isQuick: boolean, nowMs: number): boolean {
+    const wasOldest = isQuick || this.#noteOrder(wait, nowMs);
     this.#lastEndedStartMs = wait.startedAtMs;
     this.drop(wait);
+    return wasOldest;
   }
 
-  #noteOrder(wait: OpenWait, nowMs: number): void {
-    const oldestMs = this.#oldestAgeMs(nowMs);
-    if (!this.#waits.has(wait)) return;
+  /** The order of waits that took their usual time is no evidence for a delay that begins later. */
+  onNoDelay(): void {
+    this.#lead = Math.min(this.#lead, lead.withoutDelay);
+  }
+
+  #noteOrder(wait: OpenWait, nowMs: number): boolean {
+    const ageMs = nowMs - wait.startedAtMs;
+    const wasOldest = ageMs >= inOrderAge.ofOldest * this.#oldestAgeMs(nowMs);
+    if (!this.#waits.has(wait)) return wasOldest;
     const meanMs = nowMs - this.#startsSumMs / this.#waits.size;
-    const isInOrder =
-      nowMs - wait.startedAtMs >= Math.min(inOrderAge.ofOldest * oldestMs, inOrderAge.ofMean * meanMs);
-    const next = this.#lead + (isInOrder ? 1 : -lead.penalty);
+    const next = this.#lead + (wasOldest || ageMs >= inOrderAge.ofMean * meanMs ? 1 : -lead.penalty);
     this.#lead = Math.max(-lead.evidence, Math.min(2 * lead.evidence, next));
+    return wasOldest;
   }
 
   drop(wait: OpenWait): void {

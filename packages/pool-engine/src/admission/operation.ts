@@ -45,7 +45,7 @@ export class Operation {
     if (shared.isEmpty) return true;
     if (!shared.has(this) && this.waits.size > 0) {
       this.#latency.onStillWaiting(this.waits.queuedForMs(nowMs), this.#circumstances(nowMs));
-      shared.set(this, this.#isLimited);
+      shared.set(this, this.#isLimited, nowMs);
     }
     const timeoutMs = this.#timeoutKind === 'declared' ? (declaredMs ?? this.#timeoutMs) : this.#timeoutMs;
     return !shared.has(this) || shared.admits(timeoutMs, nowMs, mostShare);
@@ -80,15 +80,16 @@ export class Operation {
     const tookMs = nowMs - wait.startedAtMs;
     this.#chooseTimeout(wait, learnedMs, tookMs);
     const isQuick = tookMs < quickShare * this.#timeoutMs;
-    this.waits.end(wait, isQuick, nowMs);
+    const wasOldest = this.waits.end(wait, isQuick, nowMs);
+    if (!this.#latency.isDelayed && this.#timeoutKind !== 'assumed') this.waits.onNoDelay();
     this.#latency.add(tookMs, this.#circumstances(nowMs), nowMs);
-    shared.set(this, this.#isLimited);
+    shared.set(this, this.#isLimited, nowMs);
     if (isQuick || !shared.has(this)) return;
     // Operations join one by one, so the waits that were ahead of this one may not have been counted at its start.
     const runningAtStart = Math.max(wait.position, ++shared.ends - wait.sharedEndsAtStart);
     const allowedMs = this.#timeoutKind === 'assumed' ? Math.max(this.#timeoutMs, tookMs) : this.#timeoutMs;
     const { usualMs } = this.#latency;
-    shared.limit.onHandlerEnd({ runningAtStart, tookMs, allowedMs, usualMs, isCutShort }, nowMs);
+    shared.limit.onHandlerEnd({ runningAtStart, tookMs, allowedMs, usualMs, wasOldest, isCutShort }, nowMs);
   }
 
   /** Streams that queue get their first items in the order of their starts. Subscriptions get theirs when something happens. */

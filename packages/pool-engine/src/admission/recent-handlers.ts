@@ -17,8 +17,10 @@ export interface HandlerSample {
   readonly tookMs: number;
   /** How long its caller was willing to wait. */
   readonly allowedMs: number;
-  /** How long it takes without a queue, if that is known. */
-  readonly usualMs?: number;
+  /** How long it takes without a queue. */
+  readonly usualMs: number;
+  /** No handler of its kind that is still running has started much earlier. */
+  readonly wasOldest: boolean;
   /** It has failed or was cancelled, so it may not have done all its work. */
   readonly isCutShort: boolean;
 }
@@ -52,7 +54,7 @@ export class RecentHandlers {
 
   /** @param isLimiting a pause between handlers is the limit's doing */
   add(sample: HandlerSample, isLimiting: boolean, nowMs: number): void {
-    const { tookMs, allowedMs, usualMs = 0, runningAtStart } = sample;
+    const { tookMs, allowedMs, usualMs, runningAtStart } = sample;
     const gapMs = nowMs - this.lastEndAtMs;
     this.lastEndAtMs = nowMs;
     this.#lateLead = Math.max(0, Math.min(lateLead.most, this.#lateLead + (isLate(sample) ? 1 : -1)));
@@ -70,6 +72,11 @@ export class RecentHandlers {
     this.usualMs += settingsWeight * (usualMs - this.usualMs);
   }
 
+  /** The next handler counts as the first. */
+  restart(): void {
+    this.lastEndAtMs = -Infinity;
+  }
+
   forgetLateness(): void {
     this.#lateLead = 0;
   }
@@ -85,7 +92,7 @@ export class RecentHandlers {
 }
 
 /** A handler that ends at its signal, such as a long poll, is not late. */
-export function isLate({ tookMs, allowedMs }: HandlerSample): boolean {
+function isLate({ tookMs, allowedMs }: HandlerSample): boolean {
   return tookMs > allowedMs + Math.min(signalDelay.share * allowedMs, signalDelay.mostMs);
 }
 

@@ -39,9 +39,9 @@ export class SharedLimit {
     return this.#delayed.size > 0 && this.#delayed.has(operation);
   }
 
-  set(operation: Operation, isDelayed: boolean): void {
+  set(operation: Operation, isDelayed: boolean, nowMs: number): void {
     if (isDelayed) this.#delayed.add(operation);
-    else if (this.#delayed.size > 0) this.#delayed.delete(operation);
+    else if (!this.isEmpty && this.#delayed.delete(operation) && this.#delayed.size === 0) this.limit.onNoDelay(nowMs);
   }
 
   admits(timeoutMs: number, nowMs: number, mostShare?: number): boolean {
