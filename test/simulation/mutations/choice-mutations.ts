@@ -105,7 +105,7 @@ export const choiceMutations: readonly Mutation[] = [
     broken: 'a server takes calls although its handlers outlive their callers',
     package: 'pool-engine',
     file: 'admission/concurrency-limit.ts',
-    from: 'limit === undefined ||',
+    from: '!this.#holdsFor(running, allowedMs, nowMs) ||',
     to: 'true ||',
   },
   {
@@ -113,7 +113,7 @@ export const choiceMutations: readonly Mutation[] = [
     broken: 'a server limits handlers that are only slow',
     package: 'pool-engine',
     file: 'admission/overload-signs.ts',
-    from: 'isQueue && ',
-    to: '',
+    from: 'if (recent.areLate) return true;',
+    to: 'return true;',
   },
 ];

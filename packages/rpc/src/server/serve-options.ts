@@ -112,10 +112,10 @@ export interface ServeOptions<H = object, Context = never>
   /** A session token that was saved longer ago fails with 'token-expired'. Each `save()` restarts the time. Default: Infinity. */
   readonly maxTokenAgeMs?: number | undefined;
   /**
-   * How many calls run at the same time, not counting streams. A handler whose call has ended counts for up to 30 s more.
-   * A call with steps from a browser keeps its slot while it waits for the browser's acknowledgement, for up to 5 s before each step.
-   * Set it to what your bottleneck can take, such as the size of a database
-   * pool. Otherwise the server notices a queue inside handlers only when calls are about to time out. Default: 1,000.
+   * How many calls run at the same time. A handler whose call has ended counts for up to 30 s more. A stream counts until its first item,
+   * for about a second at most, unless it calls `liveStream` or reads `call.received`. A call with steps from a browser keeps its slot while
+   * it waits for the browser's acknowledgement, for up to 5 s before each step. Set it to what your bottleneck can take, such as the size of
+   * a database pool. Otherwise the server notices a queue inside handlers only when calls are about to time out. Default: 1,000.
    */
   readonly maxConcurrentCalls?: number | undefined;
   /**
@@ -124,9 +124,9 @@ export interface ServeOptions<H = object, Context = never>
    */
   readonly maxQueuedCalls?: number | undefined;
   /**
-   * Load shedding. When the handlers of a method queue, for example for a database, until their callers time out, the server limits how
-   * many of them run. Further calls go to another server, or fail with 'overloaded'. `false` turns this limit off; `maxConcurrentCalls` and
-   * `maxQueuedCalls` still apply. Default: true.
+   * Load shedding. When handlers queue, for example for a database, until their callers would time out, the server limits how many of the
+   * delayed methods' handlers run. Further calls go to another server, or fail with 'overloaded'. `false` turns this limit off;
+   * `maxConcurrentCalls`, `maxQueuedCalls` and the event loop's limit still apply. Default: true.
    */
   readonly adaptiveConcurrency?: boolean | undefined;
   /**
