@@ -1,6 +1,7 @@
 import { Latency, quickShare } from './latency.ts';
 import type { Circumstances } from './latency.ts';
 import { OpenWaits } from './open-waits.ts';
+import type { OpenWait } from './open-waits.ts';
 import type { SharedLimit } from './shared-limit.ts';
 
 /** How long a caller waits. */
@@ -11,9 +12,8 @@ export interface Patience {
 }
 
 /** The time in which a handler or a step works on one result. */
-export interface Wait extends Patience {
+export interface Wait extends Patience, OpenWait {
   readonly operation: Operation;
-  readonly startedAtMs: number;
   /** The waits that are known to be ahead of it, and itself. */
   readonly position: number;
   readonly sharedEndsAtStart: number;
@@ -61,6 +61,8 @@ export class Operation {
       startedAtMs,
       position,
       sharedEndsAtStart: shared.ends,
+      older: undefined,
+      younger: undefined,
     };
     this.waits.add(wait);
     return wait;

@@ -1,12 +1,15 @@
 import { ConcurrencyLimit } from './concurrency-limit.ts';
 import type { Operation } from './operation.ts';
 
-/** Timeouts within this factor of each other share a limit. The ranges begin at 2 s, 16 s, and so on. */
-const timeoutRange = { factor: 8, firstMs: 2_000 };
-
-/** Work with very different timeouts is limited apart, so that impatient callers do not limit patient ones. */
+/**
+ * Work with very different timeouts is limited apart, so that impatient callers do not limit patient ones. Each range of timeouts is eight
+ * times as long as the one before, and they begin at 250 ms, 2 s, 16 s, and so on.
+ */
 export function rangeOf(timeoutMs: number): number {
-  return Math.floor(Math.log(Math.max(1, timeoutMs) / timeoutRange.firstMs) / Math.log(timeoutRange.factor));
+  if (timeoutMs === Infinity) return Infinity;
+  let range = 0;
+  for (let endMs = 250; timeoutMs >= endMs; endMs *= 8) range++;
+  return range;
 }
 
 /**
@@ -41,7 +44,8 @@ export class SharedLimit {
 
   set(operation: Operation, isDelayed: boolean, nowMs: number): void {
     if (isDelayed) this.#delayed.add(operation);
-    else if (!this.isEmpty && this.#delayed.delete(operation) && this.#delayed.size === 0) this.limit.onNoDelay(nowMs);
+    else if (!this.isEmpty && this.#delayed.delete(operation) && this.#delayed.size === 0)
+      this.limit.onNoDelay(nowMs);
   }
 
   admits(timeoutMs: number, nowMs: number, mostShare?: number): boolean {

@@ -1,5 +1,6 @@
 /** The costs are averages of this many calls. They begin as if a few calls had been free, since the first ones also compile their code. */
 const samples = { most: 64, free: 4 };
+const cheapStart = { ms: 0.05, timedEvery: 8 };
 /** A handler has waited for something other than the event loop if that was idle for this share of its time. */
 const idleShare = 1 / 10;
 /** By how much the usual duration can rise in a millisecond. A dependency that stalls once must not change it much. */
@@ -11,6 +12,7 @@ export class LoopCost {
   startMs = 0;
   laterMs = 0;
   #starts = samples.free;
+  #cheapStarts = 0;
   #ends = samples.free;
   /** How long a handler takes while the event loop keeps up. */
   #usualMs: number | undefined;
@@ -22,6 +24,15 @@ export class LoopCost {
    */
   shareOf(budgetMs: number): number {
     return this.laterMs / (budgetMs + (this.#usualMs ?? 0));
+  }
+
+  /** Whether this start is worth a look at the clock. Of those that cost next to nothing, a sample will do. */
+  timesStart(): boolean {
+    return (
+      this.#starts < samples.most ||
+      this.startMs > cheapStart.ms ||
+      ++this.#cheapStarts % cheapStart.timedEvery === 0
+    );
   }
 
   onStarted(costMs: number): void {

@@ -1,5 +1,8 @@
 import type { Host } from '@rserpool/pool-engine';
 
+/** The loop cannot have been idle for longer than the time that has passed, so a reading is used again for this long. */
+const readingLifeMs = 0.25;
+
 /** The event loop's clocks when a handler started. */
 export interface LoopReading {
   readonly idleMs: number;
@@ -14,6 +17,8 @@ export interface LoopReading {
  */
 export class LoopMeter {
   readonly #host: Host;
+  #idleMs: number | undefined;
+  #idleReadAtMs = -Infinity;
   /** The time in the starts of all handlers so far. */
   #startsMs = 0;
   /** Values of the clock that counts all other work. */
@@ -27,7 +32,11 @@ export class LoopMeter {
 
   /** @returns undefined if the host cannot tell when it is idle */
   read(nowMs: number): LoopReading | undefined {
-    const idleMs = this.#host.idleMs?.();
+    if (nowMs - this.#idleReadAtMs >= readingLifeMs) {
+      this.#idleMs = this.#host.idleMs?.();
+      this.#idleReadAtMs = nowMs;
+    }
+    const idleMs = this.#idleMs;
     return idleMs === undefined ? undefined : { idleMs, unassignedMs: nowMs - idleMs - this.#startsMs };
   }
 

@@ -1,4 +1,5 @@
 import type { Host, Timer } from '@rserpool/pool-engine';
+import { BusyMap } from '@rserpool/pool-engine/internal';
 import { LoopMeter } from './loop-meter.ts';
 import type { LoopReading } from './loop-meter.ts';
 import type { MethodLoad } from './method-load.ts';
@@ -16,6 +17,7 @@ export interface Room {
   readonly loopAtStart: LoopReading | undefined;
   /** `stream`: its call also counts among the open streams. */
   holder: 'call' | 'stream' | 'nobody';
+  expiresAtMs: number;
 }
 
 /** The handlers that run at a server, and how much work they still have for its event loop. */
@@ -27,7 +29,7 @@ export class Rooms {
   readonly #host: Host;
   readonly #onFree: () => void;
   /** A handler that hangs, and a stream that has nothing to say, must not take room for ever. */
-  readonly #expiriesMs = new Map<Room, number>();
+  readonly #expiring = new BusyMap<Room, Room>();
   /** Runs only while calls wait, so that it keeps no process alive. */
   #expiryTimer: Timer | undefined;
   /** At 1, the handlers would block the event loop for as long as they may. */
@@ -53,12 +55,13 @@ export class Rooms {
       running: load.running,
       loopAtStart: this.loop.read(nowMs),
       holder: 'call',
+      expiresAtMs: Infinity,
     };
   }
 
   /** The handler has come to its first wait, or to its end. */
   onStarted({ load, takenAtMs, loopAtStart }: Room): void {
-    if (loopAtStart === undefined) return;
+    if (loopAtStart === undefined || !load.loopCost.timesStart()) return;
     const costMs = this.#host.nowMs() - takenAtMs;
     this.loop.onStarted(costMs);
     load.loopCost.onStarted(costMs);
@@ -88,25 +91,27 @@ export class Rooms {
     if (room.holder === 'nobody') return;
     if (room.holder === 'stream') this.takenByStreams--;
     room.holder = 'nobody';
-    if (this.#expiriesMs.size > 0) this.#expiriesMs.delete(room);
+    if (room.expiresAtMs < Infinity) this.#expiring.delete(room);
     this.taken--;
     this.#count(room.load, -1, room.load.loopShare);
     this.#onFree();
   }
 
   expireAt(room: Room, untilMs: number): void {
-    if (room.holder !== 'nobody' && !this.#expiriesMs.has(room)) this.#expiriesMs.set(room, untilMs);
+    if (room.holder === 'nobody' || untilMs >= room.expiresAtMs) return;
+    room.expiresAtMs = untilMs;
+    this.#expiring.set(room, room);
   }
 
   /** Frees the rooms whose time is over, and again later for as long as calls wait. */
   expire(areCallsWaiting: () => boolean): void {
-    if (this.#expiriesMs.size === 0 || this.#expiryTimer !== undefined) return;
+    if (this.#expiring.size === 0 || this.#expiryTimer !== undefined) return;
     this.#expiryTimer = this.#host.setTimer(expiryCheckMs, () => {
       this.#expiryTimer = undefined;
       if (areCallsWaiting()) this.expire(areCallsWaiting);
     });
     const nowMs = this.#host.nowMs();
-    for (const [room, untilMs] of this.#expiriesMs) if (untilMs <= nowMs) this.free(room);
+    for (const room of this.#expiring.values()) if (room.expiresAtMs <= nowMs) this.free(room);
   }
 
   /** All handlers of a method count with its latest cost. */
