@@ -31,9 +31,8 @@ async function startPool<H extends object>(client: string, handlersOf: (turn: nu
     if (name === undefined) return;
     const handlers = handlersOf(servers.length);
     const settings = { ...network, key: '5e'.repeat(32), methods: Object.keys(handlers) };
-    // In this order no server outlives a loss, so the call need not stay off the only one after its second.
-    await servers.at(-1)?.abort();
     servers.push(await libraryOf(name).serve<object>('files', handlers, settings));
+    await servers.at(-2)?.abort();
   }
   return { pool, next };
 }

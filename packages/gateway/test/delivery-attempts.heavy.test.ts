@@ -82,6 +82,7 @@ test.each([
   [{ maxDeliveryAttempts: 9 }, 200, 2],
   [{ losses: { total: 0, recent: 0, carriedMs: 59_999 } }, 200, 2],
   [{ losses: { total: 0, recent: -9, carriedMs: 0 } }, 400, 0],
+  [{ losses: { total: 1, recent: 1, carriedMs: 0, survivor: 7 } }, 400, 0],
   [{ losses: null }, 400, 0],
 ])('a request with %o cannot raise the limit', async (more, status, crashes) => {
   const { url, seen } = await started(2);
@@ -109,7 +110,7 @@ test('a browser takes the server that has survived its losses to its next reques
   const shop = await shopOf(service, { context: { crash: () => 'done' } as never });
   const other = await shop.startServer();
   const url = await shop.startGateway({ publicPools: ['shop'] });
-  const losses = { total: 2, recent: 2, carriedMs: 0, survivor: shop.server.id };
+  const losses = { total: 2, recent: 2, carriedMs: 0, survivor: { elementId: shop.server.id, outlived: 2 } };
   /** The first request meets a gateway that reports two losses, and then drains. */
   const fetchVia = (to: string, init: RequestInit): Promise<Response> => {
     const frame = `data:${JSON.stringify({ losses, draining: true })}\n\n`;

@@ -133,6 +133,14 @@ test('a job that has lost two machines waits for a busy one for as long as that 
   expect([world.losses.get(0), world.run(hourMs).queue.counts.succeeded]).toEqual([2, 3]);
 });
 
+test('a job runs on a machine that has started between its two losses', () => {
+  const world = new World(1, { machines: 2, slots: 1, jobs: 1, jobMs: [5_000, 5_000], restartMs: 2_000 });
+  world.run(1_000).remove(1, 'lost');
+  world.run(3_000).remove(2, 'lost');
+  world.run(2_000).machines.delete(4);
+  expect([world.losses.get(0), world.run(60_000).queue.counts.succeeded]).toEqual([2, 1]);
+});
+
 test('no job fails while spot machines are preempted for hours, and some vanish', () => {
   const world = new World(1, {
     machines: 4,

@@ -52,3 +52,4 @@ export {
 } from './session/losses/server-losses.ts';
 export type { LossCounts } from './session/losses/server-losses.ts';
 export { Survivors } from './session/losses/survivors.ts';
+export type { Survivor } from './session/losses/survivors.ts';

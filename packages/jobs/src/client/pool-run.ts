@@ -342,7 +342,7 @@ export class PoolRun {
     this.#lastLosses.set(job, ended);
     if (this.#queue.lossesOf(job) === firstSuspectLoss)
       this.#options.tell(
-        `job ${job.seq} has lost two machines, and may be what kills them. It pauses, and stays off one machine that has outlived them`,
+        `job ${job.seq} has lost two machines, and may be what kills them. It pauses, and stays off one machine if any has outlived both`,
       );
   }
 

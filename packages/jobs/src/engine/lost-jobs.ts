@@ -24,7 +24,7 @@ interface LostJob {
 
 /**
  * Says where and when a job may run that has lost a machine. It runs alone there, so that a further loss blames no neighbour. From its
- * second loss on, it also pauses, and stays off one machine that has outlived its losses.
+ * second loss on, it also pauses, and stays off one machine that has outlived two of its losses.
  *
  * Other machines may be busy for hours. So the time limit for finding one runs only while there is none but the spared one.
  */
@@ -103,7 +103,7 @@ export class LostJobs<Job> {
   spares(job: Job, machine: number): boolean {
     const lost = this.#jobs.get(job);
     return (
-      lost?.isSuspect === true && lost.survivors.oldestOf([...this.#around.working(), machine]) === machine
+      lost?.isSuspect === true && lost.survivors.sparedOf([...this.#around.working(), machine]) === machine
     );
   }
 

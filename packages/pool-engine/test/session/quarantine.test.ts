@@ -40,10 +40,26 @@ function workIn(servers: number[]) {
   return { clock, pool, losses, quarantine, lose, hold, eventsAfter };
 }
 
-test('a first loss costs no lookup', () => {
-  const { pool, lose } = workIn([5, 6, 7]);
+test('a survivor is spared although the cache did not have it at the first loss', () => {
+  const { clock, pool, lose, hold, eventsAfter } = workIn([5, 6, 7]);
+  pool.cached = [5, 6];
   lose(5, [6, 7]);
-  expect(pool.lookups).toBe(0);
+  clock.runFor(5_000);
+  lose(6, [7]);
+  hold();
+  expect(eventsAfter(2_100)).toEqual(['spares 7']);
+});
+
+test.each([
+  [1, 'spares undefined'],
+  [2, 'spares 7'],
+])('a survivor of %i losses at another client: %s', (outlived, event) => {
+  const { losses, quarantine, hold, eventsAfter } = workIn([7]);
+  losses.onLoss();
+  losses.onLoss();
+  quarantine.inherit({ elementId: 7, outlived });
+  hold();
+  expect([eventsAfter(2_100), quarantine.survivor]).toEqual([[event], { elementId: 7, outlived }]);
 });
 
 test('after a pause, the survivor with the lowest identifier is spared, until the work gives up', () => {
@@ -68,12 +84,15 @@ test.each([
   expect(eventsAfter(2_100)).toEqual(['spares 7']);
 });
 
-test('a server that has restarted between the losses is spared if no older one is left', () => {
+test('a server that has started between two losses is spared only from the third', () => {
   const { lose, hold, eventsAfter } = workIn([5, 6]);
   lose(5, [6]);
   lose(6, [9]);
   hold();
-  expect(eventsAfter(2_100)).toEqual(['spares 9']);
+  expect(eventsAfter(60_000)).toEqual(['spares undefined']);
+  lose(8, [9]);
+  hold();
+  expect(eventsAfter(4_100)).toEqual(['spares 9']);
 });
 
 test('a survivor that has left during the pause, or has failed for this client, is passed over', () => {

@@ -1,6 +1,6 @@
 // What an application and the client's engine tell each other of a call.
 import type { FailoverReason, SessionElement } from '@rserpool/pool-engine';
-import type { ExecutionContext, LossCounts } from '@rserpool/pool-engine/internal';
+import type { ExecutionContext, LossCounts, Survivor } from '@rserpool/pool-engine/internal';
 import type { CallFailure } from '../call-failures.ts';
 import type { CallMeta, PageRouting } from '../call-messages.ts';
 import type { EncodedValue } from '../values.ts';
@@ -104,6 +104,6 @@ export interface CallObserver {
 
 /** The servers and relays that a browser's call has lost. */
 export interface PageLosses extends LossCounts {
-  /** The identifier of a server that has outlived those losses, and that the call has to stay off while it is a suspect. */
-  readonly survivor?: number | undefined;
+  /** The server that the call has to stay off once it has outlived two losses. Lost relays are not among those. */
+  readonly survivor?: Survivor | undefined;
 }

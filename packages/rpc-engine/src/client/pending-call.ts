@@ -1,6 +1,6 @@
 import type { FailoverReason } from '@rserpool/pool-engine';
 import { defaultMaxDeliveryAttempts } from '@rserpool/pool-engine/internal';
-import type { LossCounts } from '@rserpool/pool-engine/internal';
+import type { LossCounts, Survivor } from '@rserpool/pool-engine/internal';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { renewalOf, sealMethod, streamWindow } from '../call-messages.ts';
@@ -204,7 +204,7 @@ export class PendingCall {
   }
 
   /** The server that a later run of a browser's call must stay off. */
-  get survivor(): number | undefined {
+  get survivor(): Survivor | undefined {
     return this.#serverLosses?.quarantine.survivor;
   }
 

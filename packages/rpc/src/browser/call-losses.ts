@@ -36,7 +36,7 @@ interface FailedRun {
 export class CallLosses {
   #counts = new ServerLosses();
   readonly #pauses = new LossPauses();
-  #survivor: number | undefined;
+  #survivor: PageLosses['survivor'];
   /** Up to this time, the count knows how long the call was served. */
   #servedUntilMs = 0;
   /** How long the last broken response has lasted. */

@@ -132,7 +132,10 @@ function knownMembers(
       total: losses.total,
       recent: losses.recent,
       carriedMs: losses.carriedMs,
-      survivor: losses.survivor,
+      survivor: losses.survivor && {
+        elementId: losses.survivor.elementId,
+        outlived: losses.survivor.outlived,
+      },
     },
     lostRelay: body.lostRelay === true,
     journal,
@@ -193,8 +196,9 @@ function isRequest(body: unknown): body is PageRequest {
 }
 
 function areLossCounts(losses: unknown): boolean {
-  const { total, recent, carriedMs, survivor = 0 } = losses as Fields;
-  return [total, recent, carriedMs, survivor].every(isCount);
+  const { total, recent, carriedMs, survivor } = losses as Fields;
+  const { elementId, outlived } = (survivor ?? { elementId: 0, outlived: 0 }) as Fields;
+  return survivor !== null && [total, recent, carriedMs, elementId, outlived].every(isCount);
 }
 
 function isPosition(position: unknown): position is PagePosition {

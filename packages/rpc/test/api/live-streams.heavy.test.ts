@@ -50,13 +50,8 @@ interface Site {
 }
 
 async function nodeSite(service: object, options: Options): Promise<Site> {
-  const { pool, replace } = await servedPool(service, { ...options, drainTimeoutMs: 100 });
-  let failovers = 0;
-  // After a second crash, the stream would stay off the only server.
-  return {
-    client: pool as unknown as Client,
-    failOver: () => replace(failovers++ === 0 ? 'abort' : 'drain'),
-  };
+  const { pool, deploy } = await servedPool(service, options);
+  return { client: pool as unknown as Client, failOver: () => deploy(service) };
 }
 
 function browserSite(service: object, options: Options): Site {

@@ -210,9 +210,9 @@ async function startShop(ledger: Ledger) {
       ? () => serve<object>('carts', SecondCart, { ...options, migrate, around: retriesIn('server') })
       : () => serve('carts', FirstCart, options);
     server = server.then(async (last) => {
-      // In this order no server outlives a crash, so a stream that meets several of them need not stay off the only one.
+      const next = await start();
       await last.abort();
-      return start();
+      return next;
     });
     await server;
   };

@@ -276,20 +276,17 @@ async function agent(pause?: (at: number) => unknown) {
       return this.words;
     }
   }
-  const { pool, replace, addServer } = await servedPool(Agent, { methods: ['ask', 'view'] });
-  return { chat: pool.session(), replace, addServer, bills, tools, made };
+  const { pool, replace } = await servedPool(Agent, { methods: ['ask', 'view'] });
+  return { chat: pool.session(), replace, bills, tools, made };
 }
 
 describe('a stream with steps', () => {
   test('goes on behind its parts at the next server', async () => {
     let isFirst = true;
-    const { chat, replace, addServer, bills, tools } = await agent(
+    const { chat, replace, bills, tools } = await agent(
       (at) => at === 3 && isFirst && ((isFirst = false), never),
     );
-    const words = await all(chat.ask(), async (count) => {
-      if (count === 8) await addServer(); // after its second loss, the stream stays off one server
-      if (count % 5 === 3) await replace('abort');
-    });
+    const words = await all(chat.ask(), (count) => count % 5 === 3 && replace('abort'));
     expect([await chat.view(), bills, tools.length]).toEqual([words, [12], 2]);
   });
 

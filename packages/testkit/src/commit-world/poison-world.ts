@@ -31,6 +31,10 @@ export const poisons = {
   'a job, before its first checkpoint': job({ kind: 'crash', at: 20 }),
   'a job, at a later step': job({ kind: 'crash', at: 5 }, { stepMs: 200 }),
   'a job, after a checkpoint at each server': job({ kind: 'crash', at: 'each-server' }),
+  'a job, after seconds of progress at each server': job(
+    { kind: 'crash', at: 'each-server' },
+    { stepMs: 1_500 },
+  ),
   'a job beside a waiting loop': job({ kind: 'crash', at: 5 }, { isBackground: true }),
   'a state, when it is restored': [{ state: { crashesRestore: true } }],
 } as const satisfies Record<string, readonly Order[]>;

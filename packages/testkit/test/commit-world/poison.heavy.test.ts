@@ -68,11 +68,33 @@ test.each([false, true])(
   },
 );
 
-test('a job that advances for seconds at each server before it crashes that one stops at the fifth', () => {
-  const job = { stepsLeft: 99, stepMs: 1_500, failure: { kind: 'crash', at: 'each-server' } } as const;
-  const { pool, session, clock } = started([{ state: { job } }], 1_000);
-  clock.runFor(60_000);
-  expect([session.closed?.code, pool.crashCount]).toEqual(['gave-up', 5]);
+test.each([
+  [Infinity, 'gave-up', 0],
+  [10_000, undefined, 1],
+])('a job that loses two of three servers, which restart after %d ms', (restartMs, code, finishedCount) => {
+  const { pool, session, clock } = started([{ state: { job: { stepsLeft: 100, stepMs: 300 } } }], restartMs);
+  for (let count = 0; count < 2; count++) {
+    pool.kill(serverOf(session));
+    clock.runFor(3_000);
+  }
+  clock.runFor(90_000);
+  expect([session.closed?.code, session.finishedJobCount]).toEqual([code, finishedCount]);
+});
+
+test.each([
+  ['when the first is committed', 200],
+  ['while the first is repeated', 1_500],
+])('a second message that is sent %s reaches the third server', (_when, workMs) => {
+  const { pool, session, clock } = started([]);
+  session.send({ workMs });
+  clock.runFor(100);
+  pool.kill(serverOf(session));
+  clock.runUntil(() => session.engine.state.messagesQueued === 0, 1_000);
+  session.send({ workMs: 5_000 });
+  clock.runFor(3_000);
+  pool.kill(serverOf(session));
+  clock.runFor(6_000);
+  expect([session.closed, session.engine.state.messagesQueued]).toEqual([undefined, 0]);
 });
 
 test('a job is forgiven each crash that follows a minute of checkpoints', () => {
@@ -92,27 +114,31 @@ test('a step that needs minutes to crash its server is not forgiven', () => {
   expect(session.closed?.code).toBe('gave-up');
 });
 
-describe.each<[string, Order[]]>([
+const expectDelivered = ({ session, clock }: ReturnType<typeof started>): void => {
+  session.send({});
+  clock.runFor(90_000);
+  expect([session.closed, session.engine.state.messagesQueued]).toEqual([undefined, 0]);
+};
+
+const withoutJob: [string, Order[]][] = [
   ['an idle session', [{ state: {} }]],
   ['an upload with a long backlog', many(600, { workMs: 50, state: {} })],
   ['an upload whose commits take seconds', many(15, { workMs: 2_000, state: {} })],
+];
+
+test.each(withoutJob)('%s continues at the third server when two are killed in turn', (_name, orders) => {
+  const run = started(orders);
+  for (let count = 0; count < 2; count++) {
+    run.pool.kill(serverOf(run.session));
+    run.clock.runFor(3_000);
+  }
+  expectDelivered(run);
+});
+
+describe.each<[string, Order[]]>([
+  ...withoutJob,
   ['a job with checkpoints', [{ state: { job: { stepsLeft: 100, stepMs: 300 } } }]],
 ])('%s', (_name, orders) => {
-  const expectDelivered = ({ session, clock }: ReturnType<typeof started>): void => {
-    session.send({});
-    clock.runFor(90_000);
-    expect([session.closed, session.engine.state.messagesQueued]).toEqual([undefined, 0]);
-  };
-
-  test('continues at the third server when two are killed in turn', () => {
-    const run = started(orders);
-    for (let count = 0; count < 2; count++) {
-      run.pool.kill(serverOf(run.session));
-      run.clock.runFor(3_000);
-    }
-    expectDelivered(run);
-  });
-
   test('survives when two of three servers die at once', () => {
     const run = started(orders);
     const own = serverOf(run.session);

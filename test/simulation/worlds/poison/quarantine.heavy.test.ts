@@ -22,6 +22,22 @@ test('a pool of one spares nothing, and the default timeout does not include the
   expect([end, pool.victims.length]).toEqual(['gave-up', 5]);
 });
 
+test.each(seeds)('a stream outlives four deploys of a single replica by SIGKILL (seed %i)', async (seed) => {
+  const pool = new PoisonedPool({ seed, servers: 1, restartMs: Infinity });
+  const snapshots = await pool.play(async () => {
+    const stream = pool.connect().session().events()[Symbol.asyncIterator]();
+    const items = [await stream.next()];
+    for (let deploy = 1; deploy <= 4; deploy++) {
+      pool.start(`e${deploy}`);
+      await pool.sleep(1_000);
+      pool.kill(`e${deploy - 1}`);
+      items.push(await stream.next());
+    }
+    return items.map(({ value }: { value?: unknown }) => value);
+  });
+  expect(snapshots).toEqual(Array.from({ length: 5 }, () => 'snapshot'));
+});
+
 test('a call times out as usual if the whole pool is gone', async () => {
   const pool = new PoisonedPool({ restartMs: Infinity });
   const end = await pool.play(async () => {

@@ -28,7 +28,7 @@ interface Visit {
   readonly reportsIdle: boolean;
   activity: Activity;
   wasIdle: boolean;
-  /** Whether the server's commits show that it is past the work of the earlier losses. */
+  /** Whether the server has shown that it is past the work of the earlier losses. */
   hasMovedOn: boolean;
   /** 'lasting' once the state or the log has advanced after {@link replayMs}. */
   progress: 'none' | 'early' | 'lasting';
@@ -89,7 +89,7 @@ export class CommitLosses {
     if (visit === undefined) return;
     this.onProgress();
     const leftCount = Math.max(0, this.#suspectCount - count);
-    const isInBacklog = leftCount > 0 && visit.progress === 'lasting';
+    const isInBacklog = this.#log.length > 0 && visit.progress === 'lasting';
     const isDoneAtOldServer = leftCount === 0 && !visit.reportsIdle;
     visit.hasMovedOn ||= this.#suspectCount === 0 || isInBacklog || isDoneAtOldServer;
     visit.activity = 'busy';
@@ -121,9 +121,15 @@ export class CommitLosses {
   }
 
   onIdle(): void {
-    if (this.#visit === undefined || this.#log.length > 0) return; // the notice has crossed a message
-    this.#visit.activity = 'idle';
-    this.#visit.wasIdle = true;
+    const visit = this.#visit;
+    if (visit === undefined) return;
+    const hasCrossedMessage = this.#log.length > 0;
+    if (hasCrossedMessage) {
+      visit.hasMovedOn ||= this.#suspectCount === 0;
+      return;
+    }
+    visit.activity = 'idle';
+    visit.wasIdle = true;
   }
 
   /** Call it before the log is rewound. @returns whether the end counts as a loss */
@@ -143,9 +149,7 @@ export class CommitLosses {
 
     // A minute of service excuses a job or a stream, but not the message that has just arrived.
     if (sentCount > 0 && this.#quarantine.lossCount === 0) this.#quarantine.startAgain();
-    const crash = visit.progress === 'lasting' ? 'crash-after-progress' : 'crash';
-    const kind = end.failure === 'exception' ? 'exception' : crash;
-    this.#quarantine.onLoss({ elementId: visit.elementId, kind, work: this.#workText });
+    this.#quarantine.onLoss({ elementId: visit.elementId, kind: end.failure, work: this.#workText });
     // All commits arrive before the report of an exception, so any further commit is progress.
     this.#suspectCount = end.failure === 'exception' ? 0 : sentCount;
     return true;

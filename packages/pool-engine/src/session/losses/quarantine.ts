@@ -4,6 +4,7 @@ import type { ElementSelector } from '../search/element-selector.ts';
 import { firstSuspectLoss, LossPauses } from './server-losses.ts';
 import type { LossCounts } from './server-losses.ts';
 import { Survivors } from './survivors.ts';
+import type { Survivor } from './survivors.ts';
 
 /** While a server is spared, another one has this long to take the work. Supervisors need less for a restart. */
 export const otherServerTimeoutMs = 15_000;
@@ -32,7 +33,7 @@ export interface QuarantineOwner {
 
 /**
  * Keeps work that may kill its servers from emptying the pool. From its second loss in a row, the work pauses for a random time, and stays
- * off one server that has outlived those losses.
+ * off one server that has outlived at least two of those losses.
  *
  * Its owner reports every loss with {@link onLoss}. While the work is a suspect, the owner calls {@link hold} whenever it needs another
  * server, also after a drain, and never sends the work to {@link spared}. Lost servers are not excluded, since only the connection to them
@@ -62,14 +63,15 @@ export class Quarantine {
   }
 
   /** The server that is spared, or is likely to be. Another client continues the work with {@link inherit}. */
-  get survivor(): number | undefined {
-    return this.#spared ?? this.#survivors.oldestOf([...this.#known]);
+  get survivor(): Survivor | undefined {
+    return this.#survivors.oldestOf(this.#spared === undefined ? [...this.#known] : [this.#spared]);
   }
 
   /** Takes a server that has outlived the work's losses at another client. */
-  inherit(survivor: number): void {
-    this.#known = new Set([survivor]);
-    this.#survivors.addLoss(unknownId, this.#known);
+  inherit({ elementId, outlived }: Survivor): void {
+    this.#known = new Set([elementId]);
+    for (let loss = 0; loss < Math.min(outlived, firstSuspectLoss); loss++)
+      this.#survivors.addLoss(unknownId, this.#known);
   }
 
   get pauseEndsAtMs(): number {
@@ -77,21 +79,20 @@ export class Quarantine {
   }
 
   /**
-   * Call it after the loss has been counted. A first loss can hit thousands of calls, so it costs no lookup and no timer.
+   * Call it after the loss has been counted.
    * @param lostId undefined if the server has only thrown, so that no server is in danger
    */
   onLoss(lostId: number | undefined): void {
     const { selector, poolHandle } = this.#options;
     const { recent } = this.#losses;
-    const isSuspect = recent >= firstSuspectLoss;
     this.#witnessLookup?.cancel();
-    if (isSuspect) this.#beginPause();
+    if (recent >= firstSuspectLoss) this.#beginPause();
     else this.#startAgain();
     if (lostId === undefined || recent === 0) return;
     if (lostId === this.#spared) this.#spared = undefined;
     this.#known = selector.rankingOf?.(poolHandle)?.known ?? nobody;
     this.#survivors.addLoss(lostId, this.#known);
-    if (isSuspect) this.#lookUpWitnesses();
+    this.#lookUpWitnesses();
   }
 
   /**
@@ -134,12 +135,14 @@ export class Quarantine {
     this.#spared = undefined;
   }
 
-  /** The cache may be old, or have only a part of the pool. */
+  /** The cache may be old, or have only a part of the pool. All work that a client loses at one server shares one request to the registrar. */
   #lookUpWitnesses(): void {
     const { host } = this.#options;
     const untilMs = host.nowMs() + witnessTimeoutMs;
     this.#witnessLookup = this.#list((listed) => {
-      if (host.nowMs() <= untilMs) this.#survivors.addWitnesses(new Set(listed));
+      if (host.nowMs() > untilMs) return;
+      this.#known = new Set(listed);
+      this.#survivors.addWitnesses(this.#known);
     });
   }
 
@@ -147,7 +150,7 @@ export class Quarantine {
   #chooseSpared(onChosen: () => void): Timer {
     const { selector, poolHandle } = this.#options;
     const chooseAmong = (elementIds: readonly number[]): number | undefined =>
-      elementIds.find((elementId) => elementId === this.#spared) ?? this.#survivors.oldestOf(elementIds);
+      elementIds.find((elementId) => elementId === this.#spared) ?? this.#survivors.sparedOf(elementIds);
     return this.#list((listed) => {
       const failed = selector.rankingOf?.(poolHandle)?.avoided ?? nobody;
       this.#spared = chooseAmong(listed.filter((elementId) => !failed.has(elementId))) ?? chooseAmong(listed);

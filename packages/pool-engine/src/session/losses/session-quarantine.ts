@@ -12,11 +12,8 @@ const maxBackOffMs = 2_000;
 /** A server has failed while it had work of the session. */
 export interface SessionLoss {
   readonly elementId: number;
-  /**
-   * 'crash' also stands for silence and for a lost connection. After an 'exception', the server is still running. After a
-   * 'crash-after-progress', the next server does not repeat what this one began with.
-   */
-  readonly kind: 'crash' | 'crash-after-progress' | 'exception';
+  /** 'crash' also stands for silence and for a lost connection. After an 'exception', the server is still running. */
+  readonly kind: 'crash' | 'exception';
   /** Names the work for the log, without its content: `message 3 (120 bytes)` */
   readonly work: string;
 }
@@ -113,10 +110,7 @@ export class SessionQuarantine {
     this.#endHold();
     this.#work = work;
     this.#losses.onLoss(idText(elementId));
-    // Work that still advances is bounded by the count alone. Otherwise it would end when two of three servers are killed in turn.
-    const sparesNobody = kind === 'crash-after-progress' && this.#losses.isSuspect;
-    if (sparesNobody) this.#quarantine = new Quarantine(this.#options, this.#losses);
-    this.#quarantine.onLoss(sparesNobody || kind === 'exception' ? undefined : elementId);
+    this.#quarantine.onLoss(kind === 'exception' ? undefined : elementId);
     if (!this.#losses.deservesWarning(this.#options.maxDeliveryAttempts)) return;
     this.#warn(
       'servers lost during session',

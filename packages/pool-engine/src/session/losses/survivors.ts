@@ -1,8 +1,16 @@
+import { firstSuspectLoss } from './server-losses.ts';
+
 /** One loss, with the servers that are known to have been running at that time. */
 interface Loss {
   readonly lostId: number;
   /** Lists can be partial or old. A server that one of them names, and that is listed now, was running at the loss. */
   readonly witnesses: ReadonlySet<number>[];
+}
+
+export interface Survivor {
+  readonly elementId: number;
+  /** How many of the work's losses it has outlived. */
+  readonly outlived: number;
 }
 
 /**
@@ -26,13 +34,19 @@ export class Survivors {
     this.#losses.at(-1)?.witnesses.push(listed);
   }
 
+  /** A server that has outlived only one loss is not spared. It may be the successor in a pool of one that is deployed twice. */
+  sparedOf(elementIds: readonly number[]): number | undefined {
+    const oldest = this.oldestOf(elementIds);
+    return oldest !== undefined && oldest.outlived >= firstSuspectLoss ? oldest.elementId : undefined;
+  }
+
   /** Of those that have outlived the most losses, the one with the lowest identifier, so that all clients choose the same. */
-  oldestOf(elementIds: readonly number[]): number | undefined {
+  oldestOf(elementIds: readonly number[]): Survivor | undefined {
     const ranked = elementIds
       .map((elementId) => ({ elementId, outlived: this.#lossesOutlivedBy(elementId) }))
       .filter(({ outlived }) => outlived > 0)
       .sort((one, other) => other.outlived - one.outlived || one.elementId - other.elementId);
-    return ranked[0]?.elementId;
+    return ranked[0];
   }
 
   #lossesOutlivedBy(elementId: number): number {
