@@ -60,3 +60,74 @@ test.each([true, false])(
     expect(rejected.length > 0).toBe(adaptiveConcurrency);
   },
 );
+
+/** A scheduler before a database that serves 25 queries a second, and cannot cancel one. */
+function serverWithDatabase(limits = {}) {
+  const clock = new VirtualClock(1);
+  const host = new VirtualHost(clock, 'server');
+  const scheduler = new CallScheduler(host, limits);
+  const counts = { done: 0, rejected: 0 };
+  let freeAtMs = 0;
+  const query = (onEnd: () => void): void => {
+    freeAtMs = Math.max(clock.nowMs, freeAtMs) + 40;
+    host.setTimer(freeAtMs - clock.nowMs, onEnd);
+  };
+  const call = (kind: 'call' | 'stream' | 'quiet stream', onDone = (): void => undefined): void =>
+    scheduler.add({
+      method: kind,
+      readyAtMs: host.nowMs(),
+      deadlineMs: kind === 'call' ? host.nowMs() + timeoutMs : Infinity,
+      shed: () => counts.rejected++,
+      start(admission) {
+        if (kind !== 'call') admission.onStream();
+        if (kind === 'quiet stream') return;
+        query(() => {
+          counts.done++;
+          admission.finish();
+          onDone();
+        });
+      },
+    });
+  return { clock, scheduler, counts, call };
+}
+
+test.each([0, 2_000])('bursts that fit their timeout are served, %d ms apart', (pauseMs) => {
+  const { clock, counts, call } = serverWithDatabase();
+  for (let burst = 0; burst < 4; burst++) {
+    for (let calls = 0; calls < 230; calls++) call('call');
+    clock.runFor(9_201 + pauseMs);
+  }
+  expect(counts).toEqual({ done: 920, rejected: 0 });
+});
+
+test('a fixed number of workers may queue for long with streams that have no timeout', () => {
+  const { clock, counts, call } = serverWithDatabase();
+  const work = (): void => call('stream', work);
+  for (let workers = 0; workers < 400; workers++) work();
+  clock.runFor(100_010);
+  expect(counts).toEqual({ done: 2_500, rejected: 0 });
+});
+
+test('quiet streams keep other calls out of a small server for only a second', () => {
+  const { clock, scheduler, counts, call } = serverWithDatabase({ maxConcurrentCalls: 5 });
+  for (let streams = 0; streams < 200; streams++) call('quiet stream');
+  call('call');
+  clock.runFor(1_500);
+  expect({ ...counts, queued: scheduler.queuedCalls }).toEqual({ done: 1, rejected: 0, queued: 0 });
+});
+
+test('a call that has waited for its session is rejected only if its handler would be late', () => {
+  const { clock, scheduler, call } = serverWithDatabase();
+  call('call');
+  clock.runFor(100);
+  const withLeft = (leftMs: number): boolean =>
+    scheduler.hasMissedItsTurn({
+      method: 'call',
+      sentAtMs: 0,
+      readyAtMs: timeoutMs - leftMs,
+      deadlineMs: timeoutMs,
+      start: () => undefined,
+      shed: () => undefined,
+    });
+  expect([30, 100].map(withLeft)).toEqual([true, false]);
+});

@@ -12,8 +12,20 @@ const queueStep = { rejection: 0.9, admission: 0.3 };
 const queuedFactor = 1.25;
 /** Callers that wait this many times longer than the others are not limited. */
 const patientFactor = 8;
-/** In timeouts: how long rejections need to halve that latency, how often the floor is probed, and when an overload is over. */
-const period = { halfLife: 2, probe: 2, calm: 2, fresh: 2 };
+/** In timeouts. */
+const period = {
+  /** How long rejections need to halve that latency. */
+  halfLife: 2,
+  /** How often the floor is probed. */
+  probe: 2,
+  /** The time without a rejection that ends an overload, and the time without any work that ends a burst. */
+  calm: 2,
+  pause: 1 / 10,
+  /** How long a late handler is remembered. */
+  late: 10,
+};
+/** The averages apply for this multiple of the latency after the last handler has ended, or for half a timeout. */
+const freshLatencies = 2;
 
 /**
  * An adaptive concurrency limit. There is none until {@link OverloadSigns} sees a queue.
@@ -45,17 +57,17 @@ export class ConcurrencyLimit {
     return nowMs - this.#rejectedAtMs < period.calm * this.#recent.allowedMs;
   }
 
-  /**
-   * @param allowedMs how long the caller waits. Impatient callers do not limit much more patient ones.
-   * @param mostShare the share of that time which the call may take, unless the floor is higher
-   */
-  admits(running: number, allowedMs: number, nowMs: number, mostShare = targetShare.first): boolean {
+  /** @param allowedMs how long the caller waits. Impatient callers do not limit much more patient ones. */
+  admits(running: number, allowedMs: number, nowMs: number): boolean {
     const recent = this.#recent;
     const { perMs } = recent;
     const floorMs = this.#floorMs;
     const firstMs = targetShare.first * Math.max(recent.allowedMs, this.#loweredByMs > 0 ? 0 : allowedMs);
     const commonMs = Math.max(floorMs, firstMs - this.#loweredByMs);
-    const targetMs = Math.min(commonMs, Math.max(mostShare * allowedMs, Math.min(floorMs, allowedMs)));
+    const targetMs = Math.min(
+      commonMs,
+      Math.max(targetShare.first * allowedMs, Math.min(floorMs, allowedMs)),
+    );
     if (!this.#holdsFor(running, allowedMs, nowMs) || running < perMs * targetMs + 1) {
       const leastMs = Math.min(
         this.#loweredByMs,
@@ -100,6 +112,17 @@ export class ConcurrencyLimit {
     if (!this.isRejecting(nowMs)) this.#recent.restart();
   }
 
+  /** Work begins after the queue has emptied. If all of that queue was in time, it was a burst, and the next one gets the same chance. */
+  onEmpty(nowMs: number): void {
+    const recent = this.#recent;
+    const hasPaused = nowMs - recent.lastEndAtMs > period.pause * recent.allowedMs;
+    const wasInTime = nowMs - recent.lastLateAtMs > period.late * recent.allowedMs;
+    if (!wasInTime || (this.isRejecting(nowMs) && !hasPaused)) return;
+    this.#rejectedAtMs = -Infinity;
+    this.#loweredByMs = 0;
+    recent.restart();
+  }
+
   get #floorMs(): number {
     const { allowedMs, usualMs, areLate } = this.#recent;
     const noLoadMs = areLate ? usualMs : Math.max(usualMs, this.#slowMs);
@@ -112,7 +135,7 @@ export class ConcurrencyLimit {
   #holdsFor(running: number, allowedMs: number, nowMs: number): boolean {
     const recent = this.#recent;
     const isFresh =
-      nowMs - recent.lastEndAtMs < Math.max(recent.allowedMs / 2, period.fresh * recent.latencyMs);
+      nowMs - recent.lastEndAtMs < Math.max(recent.allowedMs / 2, freshLatencies * recent.latencyMs);
     const isPatient = allowedMs > patientFactor * recent.allowedMs;
     if ((this.#mode === 'lifted' && !recent.areLate) || !isFresh || isPatient) return false;
     return this.#signs.showQueue(running) || this.isRejecting(nowMs);

@@ -4,6 +4,9 @@ import { OpenWaits } from './open-waits.ts';
 import type { OpenWait } from './open-waits.ts';
 import type { SharedLimit } from './shared-limit.ts';
 
+/** By what factor the share of a pool's workers that one server has can vary. */
+const workerSpread = 1.5;
+
 /** How long a caller waits. */
 export interface Patience {
   readonly timeoutMs: number;
@@ -27,6 +30,8 @@ export class Operation {
   /** The timeout by which the last wait was judged, and how it was known. */
   #timeoutMs = Infinity;
   #timeoutKind: 'declared' | 'learned' | 'assumed' = 'declared';
+  /** Callers without a timeout are rejected only if their number grows beyond this. A fixed number of workers cannot overload anything. */
+  #runningAtDelay = 0;
 
   constructor(shared: SharedLimit) {
     this.#shared = shared;
@@ -36,11 +41,8 @@ export class Operation {
     return this.waits.size;
   }
 
-  /**
-   * @param declaredMs undefined for steps, whose timeouts are not known yet
-   * @param mostShare the share of its timeout that the work may take
-   */
-  admits(declaredMs: number | undefined, nowMs: number, mostShare?: number): boolean {
+  /** @param declaredMs undefined for steps, whose timeouts are not known yet */
+  admits(declaredMs: number | undefined, nowMs: number): boolean {
     const shared = this.#shared;
     if (shared.isEmpty) return true;
     if (!shared.has(this) && this.waits.size > 0) {
@@ -48,7 +50,8 @@ export class Operation {
       shared.set(this, this.#isLimited, nowMs);
     }
     const timeoutMs = this.#timeoutKind === 'declared' ? (declaredMs ?? this.#timeoutMs) : this.#timeoutMs;
-    return !shared.has(this) || shared.admits(timeoutMs, nowMs, mostShare);
+    if (this.#timeoutKind === 'assumed' && this.running < workerSpread * this.#runningAtDelay) return true;
+    return !shared.has(this) || shared.admits(timeoutMs, nowMs);
   }
 
   begin({ timeoutMs, isAssumed }: Patience, startedAtMs: number): Wait {
@@ -84,6 +87,7 @@ export class Operation {
     const isQuick = tookMs < quickShare * this.#timeoutMs;
     const wasOldest = this.waits.end(wait, isQuick, nowMs);
     if (!this.#latency.isDelayed && this.#timeoutKind !== 'assumed') this.waits.onNoDelay();
+    if (!shared.has(this)) this.#runningAtDelay = this.running + 1;
     this.#latency.add(tookMs, this.#circumstances(nowMs), nowMs);
     shared.set(this, this.#isLimited, nowMs);
     if (isQuick || !shared.has(this)) return;

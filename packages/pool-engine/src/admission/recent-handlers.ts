@@ -30,6 +30,7 @@ export class RecentHandlers {
   /** How many handlers the throughput is based on. */
   count = 0;
   lastEndAtMs = -Infinity;
+  lastLateAtMs = -Infinity;
   /** How many ran at the start of each. */
   concurrency = 0;
   latencyMs = 0;
@@ -57,6 +58,7 @@ export class RecentHandlers {
     const { tookMs, allowedMs, usualMs, runningAtStart } = sample;
     const gapMs = nowMs - this.lastEndAtMs;
     this.lastEndAtMs = nowMs;
+    if (tookMs > allowedMs) this.lastLateAtMs = nowMs;
     this.#lateLead = Math.max(0, Math.min(lateLead.most, this.#lateLead + (isLate(sample) ? 1 : -1)));
     const wasIdle = gapMs > 1.1 * tookMs && !isLimiting;
     if (wasIdle) this.count = this.#elapsedMs = 0;

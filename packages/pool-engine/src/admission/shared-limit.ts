@@ -48,8 +48,10 @@ export class SharedLimit {
       this.limit.onNoDelay(nowMs);
   }
 
-  admits(timeoutMs: number, nowMs: number, mostShare?: number): boolean {
+  admits(timeoutMs: number, nowMs: number): boolean {
     for (const operation of this.#delayed) operation.waits.dropOverdue(nowMs);
-    return this.limit.admits(this.running, timeoutMs, nowMs, mostShare);
+    const { running } = this;
+    if (running === 0) this.limit.onEmpty(nowMs);
+    return this.limit.admits(running, timeoutMs, nowMs);
   }
 }

@@ -113,6 +113,7 @@ export class ServerSearch {
     if (this.#lastReason === 'requested')
       return "the pool's servers do not understand calls. Start them with 'serve', or check the pool name";
     if (this.#lastReason !== 'rejected') return undefined;
+    if (this.#isOverloaded) return 'the servers that were tried are overloaded';
     return "the servers reject this session. Check their 'maxSessions' and RSERPOOL_KEY: they are at capacity, or have another key for its state";
   }
 

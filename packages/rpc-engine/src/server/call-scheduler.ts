@@ -34,6 +34,8 @@ export const callLimitDefaults: CallLimits = {
 
 /** Work that is begun before answers get a chance to leave, and cancellations to arrive. A handler may block the event loop. */
 const sliceMs = 10;
+/** A handler may take this much longer than is usual. */
+const durationSpread = 1.3;
 /** The share of `maxConcurrentCalls` that runs may hold after their browser client has resent the call elsewhere. */
 const supersededShare = 1 / 4;
 
@@ -171,7 +173,15 @@ export class CallScheduler implements AdmissionOwner {
   /** The caller of a call that has not started has timed out. */
   onTimeoutInQueue(call: ScheduledCall): void {
     if (call.isDeadlineFirm === true || !this.#queue.has(call)) return;
-    this.#loadOf(call.method).signalTimeout.onTimeout(this.host.nowMs() - call.readyAtMs);
+    this.#loadOf(call.method).signalTimeout.onTimeout(this.host.nowMs() - (call.sentAtMs ?? call.readyAtMs));
+  }
+
+  /** Whether a call that has waited for earlier ones of its session has less time left than its handler needs. */
+  hasMissedItsTurn({ method, readyAtMs, sentAtMs = readyAtMs, deadlineMs }: ScheduledCall): boolean {
+    const allowedMs = deadlineMs - sentAtMs;
+    if (readyAtMs - sentAtMs < allowedMs / 2 || readyAtMs >= deadlineMs) return false;
+    const { usualMs = 0, hasStreams } = this.#loadOf(method);
+    return !hasStreams && readyAtMs + durationSpread * usualMs > deadlineMs;
   }
 
   onExpiry(): void {
@@ -200,7 +210,7 @@ export class CallScheduler implements AdmissionOwner {
       this.#forecast = new QueueForecast(nowMs);
       this.#hasQueuedHeavyCall = false;
     }
-    const spareMs = call.readyAtMs + patienceOf(call, load) - nowMs - (load.usualMs ?? 0);
+    const spareMs = (call.sentAtMs ?? call.readyAtMs) + patienceOf(call, load) - nowMs - (load.usualMs ?? 0);
     if (!this.#forecast.admits(this.#queue.size, Math.max(0, spareMs))) {
       call.shed();
       return;
@@ -263,7 +273,11 @@ export class CallScheduler implements AdmissionOwner {
         this.#begunMs = 0;
         this.#startNext();
       });
-    const room = this.rooms.take(load, Math.min(call.maxBlockMs ?? Infinity, patienceOf(call, load) / 3), nowMs);
+    const room = this.rooms.take(
+      load,
+      Math.min(call.maxBlockMs ?? Infinity, patienceOf(call, load) / 3),
+      nowMs,
+    );
     call.start(new Admission(this, room, call));
     this.rooms.onStarted(room);
   }
@@ -290,6 +304,7 @@ function patienceOf(call: ScheduledCall, load: MethodLoad): number {
   return Math.min(declaredPatienceOf(call, load), learnedMs);
 }
 
-function declaredPatienceOf({ readyAtMs, deadlineMs }: ScheduledCall, load: MethodLoad): number {
-  return deadlineMs === Infinity && load.hasStreams ? streamPatienceMs : deadlineMs - readyAtMs;
+function declaredPatienceOf(call: ScheduledCall, load: MethodLoad): number {
+  const { readyAtMs, sentAtMs = readyAtMs, deadlineMs } = call;
+  return deadlineMs === Infinity && load.hasStreams ? streamPatienceMs : deadlineMs - sentAtMs;
 }

@@ -277,7 +277,8 @@ export class HostedSession implements HeldSession {
     const next = this.#current === undefined && this.#startsCalls ? this.#waiting.shift() : undefined;
     if (next === undefined) return false;
     next.onTurn(this.#link.options.host.nowMs()); // to wait for one's own session is no overload
-    this.#schedule(next);
+    if (this.#link.options.scheduler.hasMissedItsTurn(next)) next.fail(overloaded(next.method));
+    else this.#schedule(next);
     return true;
   }
 

@@ -38,6 +38,7 @@ const waitingCallBytes = 512;
  */
 export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   readonly head: CallHead;
+  readonly sentAtMs: number;
   readonly #link: ClientLink;
   readonly #session: HostedSession;
   readonly #work: CallWork;
@@ -72,7 +73,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     this.#context = link.options.requestContext?.();
     this.#departure = head.departure;
     this.#readAtMs = link.options.host.nowMs();
-    this.#readyAtMs = link.sentAtMs(head.at, this.#readAtMs);
+    this.#readyAtMs = this.sentAtMs = link.sentAtMs(head.at, this.#readAtMs);
     this.#deadlineMs = this.#readyAtMs + (head.left ?? Infinity);
     this.#tally = new CallTally(this, link.meterOf(head.method));
     link.addCall(this, this.#sizeBytes);
@@ -375,7 +376,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     if (!flushesLater) this.journal?.flush();
     const failure = this.beginStream(false) ? this.#work.item(this.#link.encodeItem(value)) : undefined;
     if (failure !== undefined) this.abandon(failure);
-    else if (!this.#isOver) this.#admission?.finish();
+    else if (!this.#isOver) this.#admission?.onItem();
     return this.#isOver || this.#work.hasCredit; // one that is over need not wait for anything
   }
 
@@ -442,7 +443,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   /** A timeout before the declared deadline is that of a signal. */
   #onCallerTimeout(): void {
-    const waitedMs = this.host.nowMs() - this.#readyAtMs;
+    const waitedMs = this.host.nowMs() - this.sentAtMs;
     if (waitedMs >= 0.9 * (this.head.left ?? Infinity)) return;
     if (this.#admission === undefined) this.#link.options.scheduler.onTimeoutInQueue(this);
     else this.#admission.onCallerTimeout();

@@ -141,9 +141,13 @@ export class CallError extends Error {
   /** @internal */
   static from(failure: CallFailure, done: boolean | undefined, call?: FailedCall): CallError {
     const { code, message, data, isReply } = failure;
+    const serversLost = call?.serversLost ?? 0;
+    const text = isReply ? message : withLosses(message, serversLost);
     const error = new CallError(
       code,
-      isReply ? message : withLosses(message, call?.serversLost ?? 0),
+      code === callFailures.overloaded && serversLost > 0
+        ? `${text} A lost server may have run the call.`
+        : text,
       done === false ? { data } : { data, done: Promise.resolve(done) },
     );
     if (failure.chosen === true) chosenFailures.add(error);

@@ -113,7 +113,7 @@ export interface ServeOptions<H = object, Context = never>
   readonly maxTokenAgeMs?: number | undefined;
   /**
    * How many calls run at the same time. A handler whose call has ended counts for up to 30 s more. A stream counts until its first item,
-   * for about a second at most, unless it calls `liveStream` or reads `call.received`. A call with steps from a browser keeps its slot while
+   * for at most a second; one that calls `liveStream` or reads `call.received` does not count. A call with steps from a browser keeps its slot while
    * it waits for the browser's acknowledgement, for up to 5 s before each step. Set it to what your bottleneck can take, such as the size of
    * a database pool. Otherwise the server notices a queue inside handlers only when calls are about to time out. Default: 1,000.
    */

@@ -1,10 +1,8 @@
 import type { Host } from '@rserpool/pool-engine';
 import type { Wait } from '@rserpool/pool-engine/internal';
+import { firstItemWaitMs } from './first-items.ts';
 import { streamPatienceMs } from './method-load.ts';
 import type { Room, Rooms } from './rooms.ts';
-
-/** A stream keeps its room until its first item: at least so long, or this multiple of its method's usual time. */
-const firstItemWait = { leastMs: 1_000, factor: 2 };
 
 /** What an admission needs from its scheduler. */
 export interface AdmissionOwner {
@@ -15,6 +13,8 @@ export interface AdmissionOwner {
 }
 
 export interface CallTimes {
+  /** When its caller sent it, if it has then waited for earlier calls of its session. */
+  readonly sentAtMs?: number;
   /** Since when it could have run. */
   readonly readyAtMs: number;
   readonly deadlineMs: number;
@@ -26,18 +26,20 @@ export interface CallTimes {
 export class Admission {
   readonly #owner: AdmissionOwner;
   readonly #room: Room;
-  readonly #readyAtMs: number;
+  readonly #sentAtMs: number;
   readonly #isDeadlineFirm: boolean;
   #wait: Wait | undefined;
   #steps = 0;
+  #hasYielded = false;
   #hasTimedOut = false;
 
-  constructor(owner: AdmissionOwner, room: Room, { readyAtMs, deadlineMs, isDeadlineFirm }: CallTimes) {
+  constructor(owner: AdmissionOwner, room: Room, times: CallTimes) {
+    const { readyAtMs, sentAtMs = readyAtMs, deadlineMs, isDeadlineFirm } = times;
     this.#owner = owner;
     this.#room = room;
-    this.#readyAtMs = readyAtMs;
+    this.#sentAtMs = sentAtMs;
     this.#isDeadlineFirm = isDeadlineFirm === true;
-    const patience = { timeoutMs: deadlineMs - readyAtMs, isAssumed: false };
+    const patience = { timeoutMs: deadlineMs - sentAtMs, isAssumed: false };
     this.#wait = room.load.beginWait('handler', patience, room.takenAtMs);
   }
 
@@ -47,16 +49,24 @@ export class Admission {
 
   onStream(): void {
     const { load, takenAtMs } = this.#room;
-    const usualMs = Math.min(streamPatienceMs, firstItemWait.factor * (load.usualMs ?? 0));
     load.hasStreams = true;
     this.#owner.rooms.onStream(this.#room);
-    this.keepRoomUntil(takenAtMs + Math.max(firstItemWait.leastMs, usualMs));
+    if (load.firstItems.arePrompt) this.keepRoomUntil(takenAtMs + firstItemWaitMs);
+    else this.freeRoom();
     if (this.#isDeadlineFirm) return;
     this.ignoreDuration();
     this.#wait = load.beginWait('handler', { timeoutMs: streamPatienceMs, isAssumed: true }, takenAtMs);
   }
 
-  /** The stream has said that it waits for events, so it may have no first item for long. */
+  onItem(): void {
+    if (this.#hasYielded) return;
+    this.#hasYielded = true;
+    const nowMs = this.#owner.host.nowMs();
+    this.#room.load.firstItems.onFirstItem(nowMs - this.startedAtMs);
+    this.finish(false, nowMs);
+  }
+
+  /** The stream may have no first item for long. */
   freeRoom(): void {
     this.#owner.rooms.finish(this.#room, this.#owner.host.nowMs());
   }
@@ -70,7 +80,7 @@ export class Admission {
     const isWaiting = this.#wait !== undefined || this.#steps > 0;
     this.#hasTimedOut = true;
     if (!isWaiting || this.#isDeadlineFirm) return;
-    this.#room.load.signalTimeout.onTimeout(this.#owner.host.nowMs() - this.#readyAtMs);
+    this.#room.load.signalTimeout.onTimeout(this.#owner.host.nowMs() - this.#sentAtMs);
   }
 
   ignoreDuration(): void {
@@ -96,7 +106,7 @@ export class Admission {
     this.#wait = undefined;
     const { signalTimeout } = this.#room.load;
     const isAnswered = !this.#hasTimedOut && !isCutShort;
-    if (isAnswered && !this.#isDeadlineFirm) signalTimeout.onAnswer(nowMs - this.#readyAtMs, this.#steps);
+    if (isAnswered && !this.#isDeadlineFirm) signalTimeout.onAnswer(nowMs - this.#sentAtMs, this.#steps);
     this.#end(wait, signalTimeout.timeoutMs, isCutShort, nowMs);
     this.#owner.rooms.finish(this.#room, nowMs);
   }

@@ -1,12 +1,11 @@
 import { Operation, movingAverage, rangeOf } from '@rserpool/pool-engine/internal';
 import type { Patience, SharedLimit, Wait } from '@rserpool/pool-engine/internal';
+import { FirstItems } from './first-items.ts';
 import { LoopCost } from './loop-cost.ts';
 import { SignalTimeout } from './signal-timeout.ts';
 
 /** How long a stream without a timeout may queue for its first item. */
 export const streamPatienceMs = 10_000;
-/** The share of its timeout that a step may queue for. The calls that are running have further steps to come, which no queue shows yet. */
-const stepShare = 0.4;
 const loopCostMs = { light: 1, heavy: 2 };
 
 /** How many handlers of one method run, how long they take, and what they wait for. */
@@ -16,6 +15,7 @@ export class MethodLoad {
   /** The share of the event loop's budget that each of them is counted with. */
   loopShare = 0;
   hasStreams = false;
+  readonly firstItems = new FirstItems();
   readonly signalTimeout = new SignalTimeout();
   readonly loopCost = new LoopCost();
   /** Moving averages: the duration of handlers, and how many ran at their start. */
@@ -47,7 +47,7 @@ export class MethodLoad {
     const { handler, step } = this.#operations;
     if (handler.get(rangeOf(timeoutMs))?.admits(timeoutMs, nowMs) === false) return false;
     if (step.size === 0) return true;
-    return [...step.values()].every((operation) => operation.admits(undefined, nowMs, stepShare));
+    return [...step.values()].every((operation) => operation.admits(undefined, nowMs));
   }
 
   /** @returns undefined for work that is not limited */

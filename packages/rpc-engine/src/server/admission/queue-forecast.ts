@@ -2,8 +2,8 @@
 const window = { calls: 4, ms: 250 };
 /** The longest wait, as a share of a call's spare time: at first, and when calls have been rejected for a while. */
 const waitShare = { first: 0.85, last: 1 / 4 };
-/** By how many calls a rejection shortens the allowed queue. */
-const rejectionStep = 1 / 4;
+/** By how many calls a rejection shortens the allowed queue, and an admission lengthens it. */
+const step = { rejection: 1 / 2, admission: 1 / 4 };
 
 /** Predicts how long a new call would wait in the server's queue, from the pace at which calls have left it. */
 export class QueueForecast {
@@ -38,10 +38,13 @@ export class QueueForecast {
     const waitMs = callsAhead * this.#intervalMs;
     const shortestMs = waitShare.last * spareMs;
     const allowedMs = Math.max(shortestMs, waitShare.first * spareMs - this.#shortenedByMs);
-    if (waitMs <= allowedMs) return true;
+    if (waitMs <= allowedMs) {
+      this.#shortenedByMs = Math.max(0, this.#shortenedByMs - step.admission * this.#intervalMs);
+      return true;
+    }
     // The allowed queue stays near the real one, so that rejections end with the overload.
     if (allowedMs > shortestMs && waitMs - allowedMs < spareMs / 10)
-      this.#shortenedByMs += rejectionStep * this.#intervalMs;
+      this.#shortenedByMs += step.rejection * this.#intervalMs;
     return false;
   }
 }

@@ -111,7 +111,11 @@ export class Rooms {
       if (areCallsWaiting()) this.expire(areCallsWaiting);
     });
     const nowMs = this.#host.nowMs();
-    for (const room of this.#expiring.values()) if (room.expiresAtMs <= nowMs) this.free(room);
+    for (const room of this.#expiring.values()) {
+      if (room.expiresAtMs > nowMs) continue;
+      if (room.holder === 'stream') room.load.firstItems.onRoomExpired();
+      this.free(room);
+    }
   }
 
   /** All handlers of a method count with its latest cost. */
