@@ -208,7 +208,7 @@ await holds[1].end();
 console.log('the database is down until all servers are sick');
 await blockedServer(3_500);
 stopDatabase();
-await until(() => [...servers.values()].every(({ stderr }) => stderr.includes('sick')));
+await until(() => [...servers.values()].every(({ stderr }) => stderr.includes('not healthy')));
 startDatabase();
 
 async function checkUpload(upload: ReturnType<typeof start>): Promise<void> {
