@@ -56,6 +56,12 @@ test('the state of a token crashes two servers of three', () => {
   expect([resumed.closed?.code, pool.crashCount]).toEqual(['gave-up', 2]);
 });
 
+test('a message that always throws gives up, although each server is idle before it arrives', () => {
+  const { session, clock } = started([{ state: {} }, { failure: 'exception', workMs: 50 }]);
+  clock.runFor(20_000);
+  expect([session.closed?.code, session.engine.state.failovers]).toEqual(['gave-up', 4]);
+});
+
 test.each([false, true])(
   'a job that always throws gives up in a pool of one; beside a loop: %s',
   (isBackground) => {

@@ -28,6 +28,7 @@ interface Visit {
   readonly reportsIdle: boolean;
   activity: Activity;
   wasIdle: boolean;
+  hasCommitted: boolean;
   /** Whether the server has shown that it is past the work of the earlier losses. */
   hasMovedOn: boolean;
   /** 'lasting' once the state or the log has advanced after {@link replayMs}. */
@@ -79,6 +80,7 @@ export class CommitLosses {
       reportsIdle,
       activity: hasState ? 'busy' : 'new',
       wasIdle: false,
+      hasCommitted: false,
       hasMovedOn: false,
       progress: 'none',
     };
@@ -92,6 +94,7 @@ export class CommitLosses {
     const isInBacklog = this.#log.length > 0 && visit.progress === 'lasting';
     const isDoneAtOldServer = leftCount === 0 && !visit.reportsIdle;
     visit.hasMovedOn ||= this.#suspectCount === 0 || isInBacklog || isDoneAtOldServer;
+    visit.hasCommitted = true;
     visit.activity = 'busy';
     this.#suspectCount = leftCount;
     this.#committedCount += count;
@@ -125,7 +128,8 @@ export class CommitLosses {
     if (visit === undefined) return;
     const hasCrossedMessage = this.#log.length > 0;
     if (hasCrossedMessage) {
-      visit.hasMovedOn ||= this.#suspectCount === 0;
+      // Before a commit, the server may only be waiting for the message that made the last one throw.
+      visit.hasMovedOn ||= visit.hasCommitted && this.#suspectCount === 0;
       return;
     }
     visit.activity = 'idle';
