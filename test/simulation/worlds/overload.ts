@@ -1,6 +1,7 @@
 import './overload-world/node-stand-ins.ts';
 import { integerFrom, readOptions } from '../../../scripts/command-line.ts';
 import { drawShape } from './overload-world/draw-shape.ts';
+import { targets } from './overload-world/oracle.ts';
 import type { OverloadWorldResult } from './overload-world/run-overload-world.ts';
 import { shapeText } from './overload-world/shape.ts';
 import { huntOptions, print, runOne, runSeeds, seedRange } from './run-seeds.ts';
@@ -16,6 +17,7 @@ Options
   --only REGEXP   leave out the seeds whose shape does not match, such as '^messages' or 'computing'
   --workers N     processes (${huntOptions.workers.default})
   --all           continue after a broken promise
+  --max-misses N  with --all: exit with 0 if at most so many worlds miss a target, and none breaks another promise (0)
 
 Example
   npm run overload-worlds -- --seeds 100 --all --only '^calls.*steps'
@@ -27,6 +29,7 @@ const values = readOptions(help, {
   ...huntOptions,
   seeds: { type: 'string', default: '200' },
   only: { type: 'string' },
+  'max-misses': { type: 'string', default: '0' },
 });
 if (values.seed === undefined) await runMany();
 else {
@@ -57,5 +60,6 @@ async function runMany(): Promise<void> {
   const meanGoodput = results.reduce((sum, { goodput }) => sum + goodput, 0) / results.length;
   const sums = { passed: results.length, calls, meanGoodput: Number(meanGoodput.toFixed(3)) };
   print(JSON.stringify({ from, seeds: seeds.length, ...sums, failed }));
-  if (failures.length > 0) process.exitCode = 1;
+  const isOnlyMisses = failures.every(({ invariant }) => targets.has(invariant));
+  if (!isOnlyMisses || failures.length > integerFrom(0, 'max-misses', values['max-misses'])) process.exitCode = 1;
 }

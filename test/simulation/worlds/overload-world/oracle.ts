@@ -103,8 +103,12 @@ const invariants: Record<string, (run: Run) => string[]> = {
   },
 };
 
+/** These rest on a server's estimates, and some shapes miss them. */
+export const targets: ReadonlySet<string> = new Set(['goodput-holds', 'pool-recovers', 'other-methods-stay-free']);
+
+/** Missed targets come last. */
 export function findingsOf(run: Run): Finding[] {
-  return Object.entries(invariants).flatMap(([invariant, check]) =>
-    check(run).map((text) => ({ invariant, text })),
-  );
+  return Object.entries(invariants)
+    .flatMap(([invariant, check]) => check(run).map((text) => ({ invariant, text })))
+    .sort((one, other) => Number(targets.has(one.invariant)) - Number(targets.has(other.invariant)));
 }
