@@ -215,7 +215,7 @@ test.skipIf(noPromtool)(
     if (first.ok) handlespace.remove(first.element);
     for (let count = 0; count < 1_000; count++) add(`"}\\ü${count}`);
     const input = registry.metrics();
-    expect(input.match(/pool="/g)).toHaveLength(200 * 9);
+    expect(input.match(/pool="/g)).toHaveLength(200 * 10);
     expect(input).toMatch(/pool="orders",state="serving".*} 0\n/);
     expect(input).toMatch(/pools_unreported{.*} 801\n/);
     expect(spawnSync('promtool', ['check', 'metrics'], { input, encoding: 'utf8' })).toMatchObject({
