@@ -53,6 +53,11 @@ it.each<[SessionNotice, number, string]>([
     0x8051,
     '00000022 00000009 00000005 4563686f31000000',
   ],
+  [
+    { type: 'welcome', poolHandle: pool, elementId: 9, steadyMs: 1_000 },
+    0x8051,
+    '00000100 00000009 00000005 4563686f31000000 000003e8',
+  ],
   [{ type: 'closing-ack' }, 0x8053, ''],
   [{ type: 'closing-ack', discardsUnread: true }, 0x8053, '00000001'],
 ])('encodes and decodes %o', (notice, code, hex) => {

@@ -3,6 +3,7 @@ import type { Host } from '../port/host.ts';
 import type { CookieHistory } from './cookies/cookie-history.ts';
 import { maxCookieBytes } from './cookies/cookie-seal.ts';
 import type { CookieSeal } from './cookies/cookie-seal.ts';
+import type { SteadyClock } from './losses/steady-clock.ts';
 
 export interface ServedSessionOptions {
   readonly host: Host;
@@ -18,6 +19,8 @@ export interface ServedSessionOptions {
   readonly resumable?: boolean;
   /** Tells users that the handler has `onTerms`, and so may refuse requests. Default: false. */
   readonly readsTerms?: boolean;
+  /** Lets users find out that the element has survived a broken connection. Default: none, so they count it as lost. */
+  readonly steadyClock?: Pick<SteadyClock, 'steadyMs'> | undefined;
   /**
    * Elements for a failover, best first, sent when the session starts (RFC 5352 section 3.9). Default: no business
    * card. RSPLIB ignores it.

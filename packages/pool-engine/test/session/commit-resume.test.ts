@@ -289,7 +289,7 @@ describe('the cause that a session names', () => {
     world.clock.runFor(100);
     world.cut(1);
     world.clock.runFor(600_000);
-    expect(session.problem).toMatch(/connection was lost.*session.batches/);
+    expect(session.problem).toMatch(/connection was lost.*the network has dropped it/);
   });
 
   it('is a refused state, which it logs once until the next commit', () => {

@@ -7,6 +7,7 @@ import type {
   PoolElementEvent,
   PoolElementState,
 } from '@rserpool/pool-engine';
+import { SteadyClock } from '@rserpool/pool-engine/internal';
 import { AsyncContext, EventDispatcher, sleep } from '@rserpool/runtime';
 import { poolHandle, reasonText, serverStatus } from '@rserpool/wire';
 import type { ElementDescription, Policy, ServerStatus } from '@rserpool/wire';
@@ -126,6 +127,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     );
     this.#finishing = new FinishingSessions(options.processingTimeoutMs);
     const elementId = (): number => this.#registration.state?.elementId ?? 0;
+    const steadyClock = new SteadyClock(network.host);
+    this.#over.signal.addEventListener('abort', () => steadyClock.stop());
     this.#sessionOptions = {
       get elementId() {
         return elementId();
@@ -138,6 +141,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       metrics: this.#metrics,
       load,
       readsTerms: layer === plainSessions,
+      steadyClock,
       // A stored token is an earlier cookie, which the history would refuse.
       ...(options.resumable !== true && { history: new CookieHistory() }),
       ...pick(options, ['profile', 'commits', 'resumable', 'idleTimeoutMs', 'processingTimeoutMs']),

@@ -1,9 +1,15 @@
-import { Quarantine, ServerLosses } from '@rserpool/pool-engine/internal';
+import { LossReview, Quarantine, ServerLosses } from '@rserpool/pool-engine/internal';
 import { serverName } from '@rserpool/wire';
 import type { CallFailure } from '../call-failures.ts';
 import type { PageLosses } from './call-order.ts';
 import type { ClientParts } from './client-parts.ts';
 import type { ServerLink } from './server-link.ts';
+
+/** What a call has done at a server that is lost. */
+interface Visit {
+  readonly givenAtMs: number;
+  readonly hasProgressed: boolean;
+}
 
 type Client = Pick<ClientParts, 'options' | 'lossReports'>;
 
@@ -11,6 +17,7 @@ type Client = Pick<ClientParts, 'options' | 'lossReports'>;
 export class CallLosses {
   readonly counts: ServerLosses;
   readonly quarantine: Quarantine;
+  readonly review: LossReview;
   readonly #client: Client;
   #lostAtMs = -Infinity;
   /** Undefined until a server is lost at this client. */
@@ -22,6 +29,7 @@ export class CallLosses {
     this.#client = client;
     this.counts = new ServerLosses(from);
     this.quarantine = new Quarantine(client.options, this.counts);
+    this.review = new LossReview({ ...client.options, hasCommits: false }, this.counts, this.quarantine);
     if (from?.survivor !== undefined) this.quarantine.inherit(from.survivor);
     if (this.counts.recent > 0) this.#lostAtMs = client.options.host.nowMs();
   }
@@ -36,13 +44,17 @@ export class CallLosses {
     return this.#failure;
   }
 
-  onLoss(link: ServerLink, method: string, maxDeliveryAttempts: number): void {
+  onLoss(link: ServerLink, method: string, visit: Visit, maxDeliveryAttempts: number): void {
     const { options, lossReports } = this.#client;
-    const { elementId } = link.element;
+    const { element } = link;
+    const name = serverName(element.elementId, link.welcome?.hostName);
     this.#lostAtMs = options.host.nowMs();
     this.#lastLost = link;
-    this.counts.onLoss(serverName(elementId, link.welcome?.hostName));
-    if (this.counts.recent < maxDeliveryAttempts) this.quarantine.onLoss(elementId);
+    this.counts.onLoss(name);
+    if (this.counts.recent < maxDeliveryAttempts) {
+      this.quarantine.onLoss(element.elementId);
+      this.review.onLoss({ ...visit, element, serverName: name });
+    }
     lossReports.onLoss(link, method);
     if (this.counts.deservesWarning(maxDeliveryAttempts)) lossReports.warn(link, method, this.counts);
   }

@@ -35,13 +35,15 @@ export class LossReports {
   }
 
   warn(lost: ServerLink, method: string, losses: ServerLosses): void {
-    const advice = 'That call, or another one at those servers, may crash or block them. Check their logs.';
+    const advice =
+      'That call, or another one at those servers, may crash or block them. Check their logs, and the network.';
     this.#log('servers lost during call', lost, method, losses, advice);
   }
 
   /** @param lost the last server that the call has lost */
   onGivenUp(lost: ServerLink, method: string, losses: ServerLosses): void {
-    const advice = "The call has failed with 'gave-up', since it may be what kills them. Check their logs.";
+    const advice =
+      "The call has failed with 'gave-up', since it may be what kills them. Check their logs, and the network.";
     this.#countsOf(lost, method).givenUp++;
     this.#log('call given up', lost, method, losses, advice);
   }

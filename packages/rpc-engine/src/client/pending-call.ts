@@ -1,5 +1,5 @@
 import type { FailoverReason } from '@rserpool/pool-engine';
-import { defaultMaxDeliveryAttempts } from '@rserpool/pool-engine/internal';
+import { defaultMaxDeliveryAttempts, streamProgressMs } from '@rserpool/pool-engine/internal';
 import type { LossCounts, Survivor } from '@rserpool/pool-engine/internal';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
@@ -10,7 +10,7 @@ import type { ChecksumAlgorithm } from '../item-checksum.ts';
 import type { EncodedValue } from '../values.ts';
 import { CallLosses } from './call-losses.ts';
 import type { CallObserver, CallOrder, CallOutcome, CallPosition, PageOrder } from './call-order.ts';
-import { clientFailure } from './client-failures.ts';
+import { clientFailure, tooManyLosses } from './client-failures.ts';
 import type { ClientFailureCode } from './client-failures.ts';
 import type { ClientParts } from './client-parts.ts';
 import { HeldJournal } from './held-journal.ts';
@@ -396,6 +396,7 @@ export class PendingCall {
     this.#isJournalOpen = false;
     this.#phase = phase;
     if (phase === 'queued') this.#onStatus(noStatus);
+    else this.#serverLosses?.review.stop();
   }
 
   /** Sees each answer first. */
@@ -455,11 +456,19 @@ export class PendingCall {
     const losses = (this.#serverLosses ??= new CallLosses(this.session.client));
     this.#countCarriedTime();
     this.#carriedUntilMs = link.heardAtMs;
-    losses.onLoss(link, this.method || 'save', this.#maxDeliveryAttempts);
+    const hasLasted = this.session.client.options.host.nowMs() - this.sentAtMs >= streamProgressMs;
+    const hasProgressed = this.hasProgressed || (this.#phase === 'streaming' && hasLasted);
+    losses.onLoss(
+      link,
+      this.method || 'save',
+      { givenAtMs: this.sentAtMs, hasProgressed },
+      this.#maxDeliveryAttempts,
+    );
   }
 
   giveUp(
-    failure = this.#serverLosses?.failure ?? clientFailure(callFailures.gaveUp, this.order.method),
+    failure = this.#serverLosses?.failure ??
+      tooManyLosses(this.order.method, this.#serverLosses?.review.survivedCount ?? 0),
   ): void {
     this.#serverLosses?.onGivenUp(this.method || 'save', failure);
     this.fail(failure);

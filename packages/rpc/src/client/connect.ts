@@ -47,7 +47,8 @@ export interface ConnectOptions extends PoolUserOptions {
   /**
    * A call fails with 'gave-up' when this many servers in a row have crashed, gone silent or lost their connection while they had it.
    * Retries by hooks count too; drains and rejections do not. From the second loss on, the call pauses and stays off one surviving server, so
-   * it cannot empty the pool. A lower limit also fails innocent calls and subscriptions that have shared those servers. Default: 5.
+   * it cannot empty a pool of three or more. A broken connection is taken back if its server has kept running and the call has made progress
+   * there. A lower limit also fails innocent calls and subscriptions that have shared those servers. Default: 5.
    */
   readonly maxDeliveryAttempts?: number | undefined;
 }

@@ -269,9 +269,12 @@ export class OutgoingCall implements CallObserver {
 
   #timeOut(timeoutMs: number): void {
     const { session, status } = this.#pending ?? {};
-    const obstacle = session
-      ? this.#request.target.pool.obstacleOf(session)
-      : 'the call was still queued in the client';
+    const { target, lastBegun } = this.#request;
+    const wait =
+      lastBegun === undefined
+        ? 'the call was still queued in the client'
+        : "a hook's retry was not sent, because it waited for earlier tries of the call, which have not ended at their servers. Their handlers may hang, or ignore 'call.signal'";
+    const obstacle = session ? target.pool.obstacleOf(session) : wait;
     const explanation = status?.text === undefined ? '' : `. ${status.text}`;
     this.#giveUp(ErrorCode.timeout, `no answer after ${timeoutMs} ms: ${obstacle}${explanation}`);
   }

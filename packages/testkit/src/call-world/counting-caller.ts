@@ -1,5 +1,5 @@
 import { callFailures, encodeValue } from '@rserpool/rpc-engine';
-import type { CallClient, CallOutcome, CallSession } from '@rserpool/rpc-engine';
+import type { CallAttempt, CallClient, CallOutcome, CallSession } from '@rserpool/rpc-engine';
 import type { FailoverReason } from '@rserpool/pool-engine';
 import type { UserProcess } from '@rserpool/virtual-network';
 import type { CallLedger } from './call-ledger.ts';
@@ -24,6 +24,8 @@ interface MadeCall {
   wasLost?: true;
   /** Servers that have failed while they had it. */
   crashes: number;
+  /** Those of them that may be taken back: the call is a stream, and the server was still running. */
+  survivedCount: number;
   readonly madeAtMs: number;
   lastCrashAtMs: number;
 }
@@ -60,10 +62,12 @@ export class CountingCaller {
       token: `${this.#name}/${++this.#calls}`,
       isWithdrawn: false,
       crashes: 0,
+      survivedCount: 0,
       madeAtMs: host.nowMs(),
       lastCrashAtMs: -Infinity,
     };
     let items = 0;
+    let serverId = 0;
     const handler = {
       onItem: (item: unknown) => {
         this.#options.counts.items++;
@@ -76,9 +80,14 @@ export class CountingCaller {
         this.#options.counts.failovers++;
         if (reason !== 'lost' && reason !== 'aborted' && reason !== 'silent') return;
         call.crashes++;
+        const isRunning = this.#user.world.elements().some(({ elementId }) => elementId === serverId);
+        if (method === 'count' && isRunning) call.survivedCount++;
         call.lastCrashAtMs = host.nowMs();
       },
-      onAttempt: () => this.#checkAttempt(call),
+      onAttempt: ({ element }: CallAttempt) => {
+        serverId = element.elementId;
+        this.#checkAttempt(call);
+      },
       onEnd: (end: CallOutcome) => {
         this.openCalls--;
         if ('result' in end)
@@ -105,7 +114,9 @@ export class CountingCaller {
     return this.#options.maxDeliveryAttempts ?? rule.maxLosses;
   }
 
-  #checkAttempt({ method, token, crashes, madeAtMs, lastCrashAtMs }: MadeCall): void {
+  #checkAttempt(call: MadeCall): void {
+    const { method, token, madeAtMs, lastCrashAtMs } = call;
+    const crashes = call.crashes - call.survivedCount;
     const nowMs = this.#user.host.nowMs();
     const mayBeForgiven = method === 'count' && nowMs - madeAtMs >= rule.forgivenAfterMs;
     if (mayBeForgiven) return;

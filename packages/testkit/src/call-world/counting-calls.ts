@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { CallScheduler, CallServer } from '@rserpool/rpc-engine';
 import type { CallService, RunningCall, ServedCall } from '@rserpool/rpc-engine';
 import { ServedSession, plainCookies } from '@rserpool/pool-engine';
+import { SteadyClock } from '@rserpool/pool-engine/internal';
 import type { ElementService, ServiceContext } from '@rserpool/virtual-network';
 import type { CallLedger } from './call-ledger.ts';
 
@@ -95,6 +96,8 @@ export interface CountingOptions {
   readonly isFull: boolean;
   /** Whether its handlers throw at present, after they have changed the state. */
   readonly isBroken: () => boolean;
+  /** Without it, clients do not recognise the server after a broken connection. */
+  readonly elementId?: () => number;
   /** Kills the server. */
   readonly kill: () => void;
 }
@@ -105,6 +108,7 @@ export class CountingCalls implements ElementService, CallService {
   readonly #options: CountingOptions;
   readonly #servers = new Set<CallServer>();
   readonly #scheduler: CallScheduler;
+  readonly #steadyClock: SteadyClock;
   readonly newState: (() => Counter) | undefined;
   readonly methods = callMethods;
   readonly once: ReadonlySet<string>;
@@ -114,6 +118,7 @@ export class CountingCalls implements ElementService, CallService {
     this.#options = options;
     const { hasState, isNewer } = options;
     this.#scheduler = new CallScheduler(context.host, options.isFull ? { maxStreams: 0 } : {});
+    this.#steadyClock = new SteadyClock(context.host);
     if (hasState) this.newState = () => (isNewer ? new NewerCounter() : new Counter());
     this.once = new Set(hasState ? [] : ['pay']);
   }
@@ -136,6 +141,8 @@ export class CountingCalls implements ElementService, CallService {
       host,
       poolHandle,
       seal: plainCookies,
+      elementId: this.#options.elementId?.() ?? 0,
+      steadyClock: this.#steadyClock,
       ...(history === undefined ? {} : { history }),
     };
     return new ServedSession(association, options, (session) => {

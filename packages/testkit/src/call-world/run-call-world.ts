@@ -213,6 +213,7 @@ class CallWorld {
           // Each server in turn, and then none.
           isBroken: () =>
             this.#isDisturbed && elements[Math.floor(this.#world.clock.nowMs / 4_000) % 8] === name,
+          elementId: () => this.#world.elements().find((element) => element.name === name)?.elementId ?? 0,
           kill: () => this.#faults.kill(name),
         }),
     });

@@ -1,4 +1,4 @@
-import type { SessionClosed } from '@rserpool/pool-engine';
+import type { Association, SessionClosed } from '@rserpool/pool-engine';
 import { CommitSessionEngine } from '@rserpool/pool-engine/internal';
 import type { CommitSessionOptions } from '@rserpool/pool-engine/internal';
 import type { PoolWorld } from '@rserpool/virtual-network';
@@ -16,6 +16,8 @@ export interface OrderSession {
   closed: SessionClosed | undefined;
   finishedJobCount: number;
   send(...orders: readonly Order[]): void;
+  /** Ends its connections, and leaves the servers running. */
+  breakConnections(): void;
 }
 
 /** Servers that their sessions can crash, under a supervisor. A restarted server has a new identifier. */
@@ -45,12 +47,18 @@ export class PoisonPool {
   open(options: Partial<CommitSessionOptions> = {}): OrderSession {
     const user = this.world.startUser(`u${++this.#userCount}`, { registrars });
     const ignore = (): void => undefined;
+    const connect = user.newConnector();
+    const associations: Association[] = [];
     const engine = new CommitSessionEngine(
       {
         host: user.host,
         poolHandle: poolHandle(pool),
         selector: user.engine,
-        connectElement: user.newConnector(),
+        connectElement: (remote, handler) => {
+          const association = connect(remote, handler);
+          associations.push(association);
+          return association;
+        },
         ...options,
       },
       {
@@ -68,6 +76,9 @@ export class PoisonPool {
       engine,
       closed: undefined,
       finishedJobCount: 0,
+      breakConnections: () => {
+        for (const association of associations.splice(0)) association.abort();
+      },
       send: (...orders) => {
         for (const order of orders)
           engine.send({ payloadProtocolId: 0, streamId: 0, data: jsonBytes(order) });

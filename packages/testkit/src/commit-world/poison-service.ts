@@ -1,5 +1,5 @@
 import type { Association } from '@rserpool/pool-engine';
-import { ServedCommitSession } from '@rserpool/pool-engine/internal';
+import { ServedCommitSession, SteadyClock } from '@rserpool/pool-engine/internal';
 import type { ElementService, ServiceContext } from '@rserpool/virtual-network';
 import { decode } from './chain.ts';
 
@@ -26,6 +26,7 @@ export interface Order {
   readonly state?: { readonly job?: Job; readonly crashesRestore?: boolean };
 }
 
+type ServerContext = ServiceContext & { readonly steadyClock: SteadyClock };
 type State = NonNullable<Order['state']>;
 
 export function jsonBytes(value: Order | State | 'done'): Uint8Array {
@@ -34,15 +35,18 @@ export function jsonBytes(value: Order | State | 'done'): Uint8Array {
 
 export function poisonService(context: ServiceContext, crash: () => void): ElementService {
   const sessions = new Set<OrderServer>();
+  const server = { ...context, steadyClock: new SteadyClock(context.host) };
   return {
     get sessionCount() {
       return sessions.size;
     },
     accept(association) {
-      const server: OrderServer = new OrderServer(association, context, crash, () => sessions.delete(server));
-      sessions.add(server);
-      if (!context.accepts()) server.engine.reject();
-      return server.engine;
+      const session: OrderServer = new OrderServer(association, server, crash, () =>
+        sessions.delete(session),
+      );
+      sessions.add(session);
+      if (!context.accepts()) session.engine.reject();
+      return session.engine;
     },
     handOverAll() {
       for (const { engine } of sessions) engine.close();
@@ -59,15 +63,15 @@ class OrderServer {
   #isWorking = false;
   #unflushedCount = 0;
 
-  constructor(association: Association, context: ServiceContext, crash: () => void, onDown: () => void) {
+  constructor(association: Association, context: ServerContext, crash: () => void, onDown: () => void) {
     this.#context = context;
     this.#crash = crash;
     this.#flushMs = context.random.nextBetween(0, maxFlushMs);
-    const { host, poolHandle, seal } = context;
+    const { host, poolHandle, elementId = 0, seal, steadyClock } = context;
     const ignore = (): void => undefined;
     this.engine = new ServedCommitSession(
       association,
-      { host, poolHandle, seal, resumable: true },
+      { host, poolHandle, elementId, seal, steadyClock, resumable: true },
       {
         onNewSession: () => this.#continueWith({}),
         onState: (bytes) => {

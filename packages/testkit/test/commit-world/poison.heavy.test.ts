@@ -181,3 +181,27 @@ test('a session backs off for longer after each request that has timed out', () 
   expect(waitsMs.map((waitMs, index) => Math.min(waitMs, shortestMs[index] ?? 0))).toEqual(shortestMs);
   expect(Math.max(...waitsMs)).toBeLessThan(2_600);
 });
+
+describe('connections that break while the servers live', () => {
+  function afterBreaks(order: Order) {
+    const { session, clock } = started([order]);
+    for (let count = 0; count < 8; count++) {
+      clock.runFor(10_000);
+      session.breakConnections();
+    }
+    clock.runFor(60_000);
+    return session;
+  }
+
+  test('do not end a job with checkpoints', () => {
+    const session = afterBreaks({ state: { job: { stepsLeft: 300, stepMs: 300 } } });
+    const { closed, finishedJobCount, engine } = session;
+    expect([closed, finishedJobCount, engine.state.failovers]).toEqual([undefined, 1, 8]);
+  });
+
+  test('end a message that is never committed, and the error names the network', () => {
+    const { closed, engine } = afterBreaks({ workMs: 20_000 });
+    expect([closed?.code, engine.state.failovers]).toEqual(['gave-up', 4]);
+    expect(engine.problem).toMatch(/4 of those servers kept running.*check the network/);
+  });
+});

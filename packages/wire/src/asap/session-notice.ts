@@ -45,6 +45,8 @@ export interface SessionWelcome {
   readonly idleNotices?: true;
   /** The element reads the user's terms. One of 0.8.0 would abort a user that sends many. */
   readonly readsTerms?: true;
+  /** For how long the element has been running without a stall of its event loop. One of 0.8.0 does not say. */
+  readonly steadyMs?: number;
 }
 
 const receiptStatuses = ['open', 'closing', 'closed', 'failed'] as const;
@@ -76,6 +78,8 @@ const resumableFlag = 16;
 const extendedStatesFlag = 32;
 const idleNoticesFlag = 64;
 const readsTermsFlag = 128;
+const steadyTimeFlag = 256;
+const maxSteadyMs = 0xffffffff;
 const discardsUnreadFlag = 1;
 const readCountBytes = 12;
 
@@ -89,6 +93,8 @@ export function causeOfNotice(notice: SessionNotice): ErrorCause {
     writer.u32(notice.poolHandle.length);
     writer.characters(notice.poolHandle);
     writer.zeros(-notice.poolHandle.length & 3); // RSPLIB does not skip padding
+    if (notice.type === 'welcome' && notice.steadyMs !== undefined)
+      writer.u32(Math.min(maxSteadyMs, Math.floor(notice.steadyMs)));
   } else if (notice.type === 'receipt') {
     writer.u32(receiptStatuses.indexOf(notice.status));
     for (const [streamId, count] of notice.readCounts) {
@@ -108,7 +114,8 @@ function greetingFlags(notice: SessionHello | SessionWelcome): number {
     return (
       shared |
       (notice.resumable === true ? resumableFlag : 0) |
-      (notice.readsTerms === true ? readsTermsFlag : 0)
+      (notice.readsTerms === true ? readsTermsFlag : 0) |
+      (notice.steadyMs === undefined ? 0 : steadyTimeFlag)
     );
   return (
     shared |
@@ -139,11 +146,13 @@ function readNotice(code: number, reader: ByteReader): SessionNotice | undefined
     }
     case causeCodes.welcome: {
       const flags = reader.u32();
+      const greeting = readGreeting(flags, reader);
       return {
         type: 'welcome',
         ...((flags & resumableFlag) !== 0 && { resumable: true }),
         ...((flags & readsTermsFlag) !== 0 && { readsTerms: true }),
-        ...readGreeting(flags, reader),
+        ...greeting,
+        ...((flags & steadyTimeFlag) !== 0 && { steadyMs: readSteadyMs(greeting.poolHandle, reader) }),
       };
     }
     case causeCodes.receipt:
@@ -167,6 +176,11 @@ function readGreeting(flags: number, reader: ByteReader): Omit<SessionWelcome, '
     ...((flags & extendedStatesFlag) !== 0 && { extendedStates: true }),
     ...((flags & idleNoticesFlag) !== 0 && { idleNotices: true }),
   };
+}
+
+function readSteadyMs(poolHandle: PoolHandle, reader: ByteReader): number {
+  reader.bytes(-poolHandle.length & 3);
+  return reader.u32();
 }
 
 function readReceipt(reader: ByteReader): SessionReceipt | undefined {

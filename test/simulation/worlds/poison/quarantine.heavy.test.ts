@@ -177,4 +177,10 @@ describe('a timeout', () => {
     await pool.play(() => endOf(pool.connect([retrying, impatient]).direct.hang()));
     expect(pool.runs).toEqual(['hang', 'hang']);
   });
+
+  test("of a hook's retry names the earlier tries for which it has waited", async () => {
+    const pool = new PoisonedPool({ hasState: false });
+    const error = await pool.play(() => pool.connect([retrying]).direct.hang().catch(String));
+    expect(error).toMatch(/retry was not sent, because it waited for earlier tries/);
+  });
 });

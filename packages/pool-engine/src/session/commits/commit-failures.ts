@@ -113,16 +113,14 @@ export const departureProblems: Readonly<Partial<Record<LinkEnd, string>>> = {
 
 /** How the last server of a session that gives up has failed, and what to do. */
 export function lastLossText(end: LinkEnd, { commitTimeoutMs, silenceTimeoutMs }: Timeouts): string {
-  const advice =
-    "If the servers have stopped, this session or another one may be the cause. Dropped connections add up until a message is committed; a short 'maxWaitMs' in session.batches prevents that";
   const causes: Partial<Record<LinkEnd, string>> = {
     'commit-timeout': commitProblems.timeout(commitTimeoutMs),
     'no-welcome':
       "the last server has not confirmed the session's state in time; restoring it may block the server",
     failed:
       "'serve' has thrown, so check the servers' logs. Retry errors that last longer than a few seconds inside 'serve'. To skip a bad message that can never succeed, commit it; to end the session with a reason, call session.fail",
-    aborted: `${commitProblems.aborted}. ${advice}`,
-    lost: `the last connection was lost; the network has dropped it, or the server's process or machine has stopped. ${advice}`,
+    aborted: commitProblems.aborted,
+    lost: "the last connection was lost; the network has dropped it, or the server's process or machine has stopped",
     silent: `the last server was silent for ${silenceTimeoutMs} ms (silenceTimeoutMs); 'serve' may have waited for a database or for a full batch, or the server was blocked or cut off. Raise that option above the longest such wait, or remove it`,
   };
   return causes[end] ?? 'the last server broke the protocol of commits';

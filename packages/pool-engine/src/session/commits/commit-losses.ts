@@ -1,6 +1,9 @@
+import type { SessionWelcome } from '@rserpool/wire';
 import type { Host } from '../../port/host.ts';
+import { streamProgressMs } from '../losses/loss-review.ts';
 import { recoveryMs } from '../losses/server-losses.ts';
 import type { SessionQuarantine } from '../losses/session-quarantine.ts';
+import type { SessionElement } from '../search/element-connection.ts';
 import type { CommitLog } from './commit-log.ts';
 
 /**
@@ -22,10 +25,12 @@ type Activity =
 
 /** The session's time at one server, from when that server was given the state. */
 interface Visit {
-  readonly elementId: number;
+  readonly element: SessionElement;
   readonly beganAtMs: number;
   /** False for a server of 0.8.0. Only messages and exceptions count there, since a job cannot be told from an idle session. */
   readonly reportsIdle: boolean;
+  /** Whether the server can prove that it has survived a broken connection. One of 0.8.0 cannot. */
+  readonly reportsSteadyTime: boolean;
   activity: Activity;
   wasIdle: boolean;
   hasCommitted: boolean;
@@ -39,6 +44,8 @@ interface Visit {
 export interface VisitEnd {
   /** Undefined if the server has not failed. */
   readonly failure: 'crash' | 'exception' | undefined;
+  /** Whether the connection has ended without a word from the server, and before any timeout of the session. */
+  readonly hasBroken: boolean;
   /** Whether the application has declared that the server owes it a message. */
   readonly awaitsReply: boolean;
   /** For how long the client had heard nothing. */
@@ -72,12 +79,13 @@ export class CommitLosses {
   }
 
   /** A server has answered the Hello, and was sent the state if there is one. */
-  onVisit(elementId: number, { hasState, reportsIdle }: { hasState: boolean; reportsIdle: boolean }): void {
+  onVisit(element: SessionElement, welcome: SessionWelcome, hasState: boolean): void {
     this.#suspectCount = Math.min(this.#suspectCount, this.#log.length); // requests may have been withdrawn
     this.#visit = {
-      elementId,
+      element,
       beganAtMs: this.#host.nowMs(),
-      reportsIdle,
+      reportsIdle: welcome.idleNotices === true,
+      reportsSteadyTime: welcome.steadyMs !== undefined,
       activity: hasState ? 'busy' : 'new',
       wasIdle: false,
       hasCommitted: false,
@@ -153,7 +161,14 @@ export class CommitLosses {
 
     // A minute of service excuses a job or a stream, but not the message that has just arrived.
     if (sentCount > 0 && this.#quarantine.lossCount === 0) this.#quarantine.startAgain();
-    this.#quarantine.onLoss({ elementId: visit.elementId, kind: end.failure, work: this.#workText });
+    const { element, beganAtMs: givenAtMs } = visit;
+    const isDoubtful = end.hasBroken && visit.reportsSteadyTime;
+    this.#quarantine.onLoss({
+      elementId: element.elementId,
+      kind: end.failure,
+      work: this.#workText,
+      doubt: isDoubtful ? { element, givenAtMs, hasProgressed: this.#hasProgressed(visit) } : undefined,
+    });
     // All commits arrive before the report of an exception, so any further commit is progress.
     this.#suspectCount = end.failure === 'exception' ? 0 : sentCount;
     return true;
@@ -166,9 +181,17 @@ export class CommitLosses {
     return sentCount === 1 ? message : `${message} or one of the ${sentCount - 1} after it`;
   }
 
+  get #isStream(): boolean {
+    return this.#hasReceived || this.#committedCount + this.#log.length === 0;
+  }
+
+  #hasProgressed({ progress, beganAtMs }: Visit): boolean {
+    const hasLasted = this.#host.nowMs() - beganAtMs >= streamProgressMs;
+    return progress === 'lasting' || (this.#isStream && this.#log.sentCount === 0 && hasLasted);
+  }
+
   #noteService(visit: Visit, { silentMs }: VisitEnd): void {
-    const isStream = this.#hasReceived || this.#committedCount + this.#log.length === 0;
-    const hasServed = visit.progress !== 'none' || visit.wasIdle || isStream;
+    const hasServed = visit.progress !== 'none' || visit.wasIdle || this.#isStream;
     if (hasServed) this.#quarantine.onCarried(Math.max(0, this.#host.nowMs() - visit.beganAtMs - silentMs));
   }
 }

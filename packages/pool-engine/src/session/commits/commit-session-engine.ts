@@ -325,11 +325,7 @@ export class CommitSessionEngine {
     } as const;
     const start = { hello, cookie, isResuming: this.#isResuming, isPoolKnown: this.#isPoolKnown };
     const link: CommitLink = new CommitLink(connection, start, this.#options, {
-      onWelcome: ({ idleNotices }) =>
-        this.#losses.onVisit(elementId, {
-          hasState: cookie !== undefined,
-          reportsIdle: idleNotices === true,
-        }),
+      onWelcome: (welcome) => this.#losses.onVisit(connection.element, welcome, cookie !== undefined),
       onIdle: () => this.#losses.onIdle(),
       onAgreed: () => this.#onAgreed(link),
       onCommit: (commit) => this.#onCommit(link, commit),
@@ -518,7 +514,9 @@ export class CommitSessionEngine {
   #noteLoss(end: LinkEnd): boolean {
     const { failure } = consequencesOf[end];
     const silentMs = silenceBeforeMs(end, this.#options);
-    if (!this.#losses.onVisitEnded({ failure, silentMs, awaitsReply: this.#awaitsReply })) return true;
+    const hasBroken = end === 'lost' || end === 'aborted';
+    if (!this.#losses.onVisitEnded({ failure, hasBroken, silentMs, awaitsReply: this.#awaitsReply }))
+      return true;
     this.#lastLoss = end;
     if (this.#log.length > 0) this.#renewSearch();
     if (this.#quarantine.isExhausted) this.#giveUpWork();

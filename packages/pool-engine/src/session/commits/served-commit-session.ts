@@ -125,6 +125,7 @@ export class ServedCommitSession implements AssociationHandler {
       ...(handler.isIdle !== undefined && { idleNotices: true }),
       ...(resumable === true && { resumable }),
       ...(options.readsTerms === true && { readsTerms: true }),
+      ...(options.steadyClock && { steadyMs: options.steadyClock.steadyMs() }),
     };
   }
 

@@ -95,6 +95,12 @@ export class Quarantine {
     this.#lookUpWitnesses();
   }
 
+  /** A lost server has turned out to be unharmed, so that loss is no reason to spare another one. */
+  onSurvived(lostId: number): void {
+    this.#survivors.removeLoss(lostId);
+    if (this.#spared !== undefined) this.#spared = this.#survivors.sparedOf([this.#spared]);
+  }
+
   /**
    * Waits for what is left of the pause, chooses the spared server from a fresh list, and then limits the wait for another server.
    * @returns to be cancelled when a server has taken the work, when the work has ended, and before the next hold

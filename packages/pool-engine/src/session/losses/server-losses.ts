@@ -67,6 +67,13 @@ export class ServerLosses implements LossCounts {
     if (server !== undefined) this.#servers = [...this.#servers, server].slice(-maxNamedServers);
   }
 
+  /** A server that was counted has survived. `total` stays, since the work was interrupted all the same. */
+  takeBack(server: string): void {
+    const index = this.#servers.lastIndexOf(server);
+    this.recent = Math.max(0, this.recent - 1);
+    this.#servers = this.#servers.filter((_, other) => other !== index);
+  }
+
   /**
    * Adds time of service. Report it only for a stream, or for work that has recorded progress in that time, and without the time for which
    * the server was silent. Other work is never forgiven, since it may simply need that long to kill a server.

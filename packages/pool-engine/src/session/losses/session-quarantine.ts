@@ -3,6 +3,8 @@ import type { Timer } from '../../port/host.ts';
 import { backOffMs, withJitterMs } from '../../timer/back-off.ts';
 import type { ElementSearch } from '../search/element-search.ts';
 import type { SessionEngineOptions } from '../session-options.ts';
+import { LossReview, survivedText } from './loss-review.ts';
+import type { DoubtfulLoss } from './loss-review.ts';
 import { Quarantine, otherServerTimeoutMs } from './quarantine.ts';
 import { ServerLosses } from './server-losses.ts';
 
@@ -16,6 +18,8 @@ export interface SessionLoss {
   readonly kind: 'crash' | 'exception';
   /** Names the work for the log, without its content: `message 3 (120 bytes)` */
   readonly work: string;
+  /** Set if only the connection may have broken, and the server has commits and can say so. */
+  readonly doubt?: Omit<DoubtfulLoss, 'serverName'> | undefined;
 }
 
 /** How a session has left its last server. */
@@ -48,6 +52,8 @@ export class SessionQuarantine {
   readonly #owner: SessionQuarantineOwner;
   #losses = new ServerLosses();
   #quarantine: Quarantine;
+  /** Undefined until a server is lost. */
+  #review: LossReview | undefined;
   #hold: Hold | undefined;
   #pauseEndedAtMs = -Infinity;
   #work = '';
@@ -92,6 +98,8 @@ export class SessionQuarantine {
   startAgain(): void {
     this.#endHold();
     if (this.#losses.total === 0) return;
+    this.#review?.stop();
+    this.#review = undefined;
     this.#losses = new ServerLosses();
     this.#quarantine = new Quarantine(this.#options, this.#losses);
   }
@@ -106,25 +114,29 @@ export class SessionQuarantine {
     this.#timeoutsInARow = 0;
   }
 
-  onLoss({ elementId, kind, work }: SessionLoss): void {
+  onLoss({ elementId, kind, work, doubt }: SessionLoss): void {
     this.#endHold();
     this.#work = work;
     this.#losses.onLoss(idText(elementId));
     this.#quarantine.onLoss(kind === 'exception' ? undefined : elementId);
+    this.#review ??= new LossReview({ ...this.#options, hasCommits: true }, this.#losses, this.#quarantine);
+    this.#review.onLoss(doubt && { ...doubt, serverName: idText(elementId) });
     if (!this.#losses.deservesWarning(this.#options.maxDeliveryAttempts)) return;
     this.#warn(
       'servers lost during session',
-      `${this.#failuresText}. It, or other work at those servers, may crash or block them, or make 'serve' throw. Check their logs`,
+      `${this.#failuresText}. It, or other work at those servers, may crash or block them, or make 'serve' throw. Check their logs, and the network`,
     );
   }
 
   /** Reports that the work is given up. @returns why, for errors */
   giveUp(): string {
     const { spared } = this;
-    const reason =
+    const survivedCount = this.#review?.survivedCount ?? 0;
+    const limit =
       this.isExhausted || spared === undefined
         ? `${this.#failuresText} (maxDeliveryAttempts)`
         : `${this.#failuresText}. Server ${idText(spared)} is spared, and no other has taken it within ${otherServerTimeoutMs} ms`;
+    const reason = survivedCount === 0 ? limit : `${limit}; ${survivedText(survivedCount)}`;
     this.#warn('session gave up', reason);
     this.#options.onWorkGivenUp();
     this.startAgain();
@@ -152,6 +164,7 @@ export class SessionQuarantine {
 
   /** No callback follows. */
   stop(): void {
+    this.#review?.stop();
     this.#endHold();
     this.#searchTimer?.cancel();
   }

@@ -29,6 +29,12 @@ export class Survivors {
     this.#losses.push({ lostId, witnesses: [known] });
   }
 
+  /** Forgets the last loss of a server that has survived it. */
+  removeLoss(lostId: number): void {
+    const index = this.#losses.findLastIndex((loss) => loss.lostId === lostId);
+    if (index >= 0) this.#losses.splice(index, 1);
+  }
+
   /** Adds servers that were running at the last loss. */
   addWitnesses(listed: ReadonlySet<number>): void {
     this.#losses.at(-1)?.witnesses.push(listed);

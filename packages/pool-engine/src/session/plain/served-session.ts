@@ -94,6 +94,7 @@ export class ServedSession implements AssociationHandler {
       poolHandle: options.poolHandle,
       elementId: this.#options.elementId,
       ...(options.readsTerms === true && { readsTerms: true as const }),
+      ...(options.steadyClock && { steadyMs: options.steadyClock.steadyMs() }),
     } as const;
     this.#user = new UserLink(association, welcome, controlHandler, controlOptions);
     this.#receipts = new ReceiptSender(this.#user, () => this.#handler);
