@@ -33,9 +33,14 @@ interface Selection {
   readonly exclude?: readonly string[];
   /** Selects the transport: the library reads it, and so do the processes that a test starts. Without it, the tests use SCTP. */
   readonly env?: Record<string, string>;
+  /** Each file gets a process of its own. */
+  readonly isolate?: boolean;
 }
 
 const everything: Selection = { folders: ['packages/*/test', 'test'] };
+
+/** These replace all global timers, which would catch those that other files have left running. */
+const virtualTimeFolder = 'test/simulation/worlds/poison';
 
 /** The modes `tcp` and `tls` repeat these tests: `tcp` over the default transport, which nothing names, and `tls` with a key. */
 const socketTests: Selection = {
@@ -54,7 +59,7 @@ const socketTests: Selection = {
   ],
 };
 
-function project(kind: Kind, { folders, exclude = [], env }: Selection): Project {
+function project(kind: Kind, { folders, exclude = [], env, isolate = false }: Selection): Project {
   const otherKinds = kind === 'quick' ? namedKinds.map((name) => `**/*.${name}.test.ts`) : [];
   return {
     ssr: { resolve: { conditions: ['@rserpool/source'] } },
@@ -68,7 +73,7 @@ function project(kind: Kind, { folders, exclude = [], env }: Selection): Project
       ],
     },
     test: {
-      name: kind,
+      name: isolate ? `${kind}-isolated` : kind,
       include: folders.map((folder) => `${folder}/**/*${kind === 'quick' ? '' : `.${kind}`}.test.ts`),
       exclude: [...exclude, ...otherKinds, '**/node_modules/**'],
       env: env ?? {},
@@ -81,7 +86,7 @@ function project(kind: Kind, { folders, exclude = [], env }: Selection): Project
       fakeTimers: {
         toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date', 'performance'],
       },
-      isolate: false, // loading the sources anew for each file would take most of the time
+      isolate, // loading the sources anew for every file would take most of the time
       maxWorkers: workers[kind],
       sequence: { groupOrder: Object.keys(workers).indexOf(kind) }, // kinds never run side by side
       testTimeout: 120_000, // only ends what hangs
@@ -112,7 +117,12 @@ function projectsOf(mode: string): Project[] {
   if (mode === 'system' || mode === 'slow' || mode === 'online') return [project(mode, everything)];
   if (mode === 'timed') return [project('timed', { ...everything, exclude: ['test/faults/trial/**'] })];
   if (mode === 'trial') return [project('timed', { folders: ['test/faults/trial'] })];
-  if (mode !== 'tcp' && mode !== 'tls') return [project('quick', everything), project('heavy', everything)];
+  if (mode !== 'tcp' && mode !== 'tls')
+    return [
+      project('quick', everything),
+      project('heavy', { ...everything, exclude: [`${virtualTimeFolder}/**`] }),
+      project('heavy', { folders: [virtualTimeFolder], isolate: true }),
+    ];
   const env = mode === 'tcp' ? {} : { RSERPOOL_TLS_PSK_FILE: newKeyFile() };
   return (['quick', ...namedKinds] as const).map((kind) => project(kind, { ...socketTests, env }));
 }

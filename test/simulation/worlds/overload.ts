@@ -61,5 +61,6 @@ async function runMany(): Promise<void> {
   const sums = { passed: results.length, calls, meanGoodput: Number(meanGoodput.toFixed(3)) };
   print(JSON.stringify({ from, seeds: seeds.length, ...sums, failed }));
   const isOnlyMisses = failures.every(({ invariant }) => targets.has(invariant));
-  if (!isOnlyMisses || failures.length > integerFrom(0, 'max-misses', values['max-misses'])) process.exitCode = 1;
+  if (!isOnlyMisses || failures.length > integerFrom(0, 'max-misses', values['max-misses']))
+    process.exitCode = 1;
 }

@@ -29,8 +29,9 @@ const excused: readonly { readonly mark: RegExp; readonly reason: string }[] = [
     reason: 'our ASAP Transports, by which registrars tell each other where clients reach them',
   },
   {
-    mark: /^Parameter Type: Unknown \(0x804[1-9]\)$|^Unknown Parameter( \(type (3283[3-9]|3284[01]) and \d+ bytes value\))?$|^Type: Unknown \(112\)$/,
-    reason: 'our scope names, labels, states and drain requests (docs/reference/formats/extensions.md)',
+    mark: /^Parameter Type: Unknown \(0x804[1-9b]\)$|^Unknown Parameter( \(type (3283[3-9]|3284[013]) and \d+ bytes value\))?$|^Type: Unknown \(112\)$/,
+    reason:
+      'our scope names, labels, states, slow servers and drain requests (docs/reference/formats/extensions.md)',
   },
   {
     mark: /^Policy Type: Unknown \(0x(b000100[124]|b000200[345])\)$/,

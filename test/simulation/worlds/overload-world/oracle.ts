@@ -104,7 +104,11 @@ const invariants: Record<string, (run: Run) => string[]> = {
 };
 
 /** These rest on a server's estimates, and some shapes miss them. */
-export const targets: ReadonlySet<string> = new Set(['goodput-holds', 'pool-recovers', 'other-methods-stay-free']);
+export const targets: ReadonlySet<string> = new Set([
+  'goodput-holds',
+  'pool-recovers',
+  'other-methods-stay-free',
+]);
 
 /** Missed targets come last. */
 export function findingsOf(run: Run): Finding[] {
