@@ -1,4 +1,4 @@
-// Goodput and recovery under overload, on default settings, beside Moleculer and gRPC. It takes about four minutes.
+// Goodput and recovery under overload, on default settings, beside Moleculer and gRPC. It takes about seven minutes on two cores.
 //
 //   npm run overload -- [--short]
 //     --kinds REGEXP     of one-method, ten-methods, streams, steps, compute, wait-compute and messages
@@ -13,6 +13,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
+import { availableParallelism } from 'node:os';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
@@ -121,14 +122,18 @@ async function startRow(system: SystemName, kind: Kind): Promise<() => Promise<R
   };
 }
 
+/** A row mostly waits, but needs about half a core. */
+const rowsAtOnce = Math.ceil(1.5 * availableParallelism());
 const results: Result[] = [];
-// The rows of a system run side by side. The systems take turns, because together their own CPU time would fill two cores.
-for (const system of Object.keys(kindsOfSystems) as SystemName[]) {
-  if (!new RegExp(values.systems).test(system)) continue;
-  const kinds = kindsOfSystems[system].filter((kind) => new RegExp(values.kinds).test(kind));
-  const rows = [];
-  for (const kind of kinds) rows.push(await startRow(system, kind));
-  results.push(...(await Promise.all(rows.map((measure) => measure()))));
+const rows = (Object.keys(kindsOfSystems) as SystemName[])
+  .flatMap((system) => kindsOfSystems[system].map((kind) => ({ system, kind })))
+  .filter(
+    ({ system, kind }) => new RegExp(values.systems).test(system) && new RegExp(values.kinds).test(kind),
+  );
+while (rows.length > 0) {
+  const started = [];
+  for (const { system, kind } of rows.splice(0, rowsAtOnce)) started.push(await startRow(system, kind));
+  results.push(...(await Promise.all(started.map((measure) => measure()))));
 }
 cache.close();
 await registrar.stop();

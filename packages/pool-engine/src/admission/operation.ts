@@ -30,7 +30,7 @@ export class Operation {
   /** The timeout by which the last wait was judged, and how it was known. */
   #timeoutMs = Infinity;
   #timeoutKind: 'declared' | 'learned' | 'assumed' = 'declared';
-  /** Callers without a timeout are rejected only if their number grows beyond this. A fixed number of workers cannot overload anything. */
+  /** Calls pile up if their number grows beyond this. A fixed number of workers does not, so it may queue for as long as its timeouts allow. */
   #runningAtDelay = 0;
 
   constructor(shared: SharedLimit) {
@@ -41,8 +41,11 @@ export class Operation {
     return this.waits.size;
   }
 
-  /** @param declaredMs undefined for steps, whose timeouts are not known yet */
-  admits(declaredMs: number | undefined, nowMs: number): boolean {
+  /**
+   * @param declaredMs undefined for steps, whose timeouts are not known yet
+   * @param waitsPerCall while calls pile up, so many waits must fit into one timeout
+   */
+  admits(declaredMs: number | undefined, nowMs: number, waitsPerCall = 1): boolean {
     const shared = this.#shared;
     if (shared.isEmpty) return true;
     if (!shared.has(this) && this.waits.size > 0) {
@@ -50,8 +53,11 @@ export class Operation {
       shared.set(this, this.#isLimited, nowMs);
     }
     const timeoutMs = this.#timeoutKind === 'declared' ? (declaredMs ?? this.#timeoutMs) : this.#timeoutMs;
-    if (this.#timeoutKind === 'assumed' && this.running < workerSpread * this.#runningAtDelay) return true;
-    return !shared.has(this) || shared.admits(timeoutMs, nowMs);
+    const isPilingUp = this.running >= workerSpread * this.#runningAtDelay;
+    if (this.#timeoutKind === 'assumed' && !isPilingUp) return true;
+    const partMs = Math.max(timeoutMs / waitsPerCall, 2 * this.#latency.usualMs);
+    const allowedMs = isPilingUp && this.#timeoutKind !== 'learned' ? Math.min(timeoutMs, partMs) : timeoutMs;
+    return !shared.has(this) || shared.admits(allowedMs, nowMs);
   }
 
   begin({ timeoutMs, isAssumed }: Patience, startedAtMs: number): Wait {

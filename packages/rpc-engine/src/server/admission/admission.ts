@@ -93,9 +93,10 @@ export class Admission {
     const { host } = this.#owner;
     const patience = { timeoutMs: timeoutMs ?? streamPatienceMs, isAssumed: timeoutMs === undefined };
     const wait = this.#room.load.beginWait('step', patience, host.nowMs());
-    const { signalTimeout } = this.#room.load;
+    const { load } = this.#room;
     this.#steps++;
-    return (hasThrown) => this.#end(wait, signalTimeout.stepTimeoutMs, hasThrown, host.nowMs());
+    return (hasThrown) =>
+      this.#end(wait, load.signalTimeout.timeoutMs / load.stepsPerCall, hasThrown, host.nowMs());
   }
 
   /** @param isCutShort the handler has failed or was cancelled, so it may not have done all its work */
@@ -106,7 +107,8 @@ export class Admission {
     this.#wait = undefined;
     const { signalTimeout } = this.#room.load;
     const isAnswered = !this.#hasTimedOut && !isCutShort;
-    if (isAnswered && !this.#isDeadlineFirm) signalTimeout.onAnswer(nowMs - this.#sentAtMs, this.#steps);
+    if (isAnswered && !this.#isDeadlineFirm) signalTimeout.onAnswer(nowMs - this.#sentAtMs);
+    if (isAnswered) this.#room.load.stepsPerCall = Math.max(1, this.#steps);
     this.#end(wait, signalTimeout.timeoutMs, isCutShort, nowMs);
     this.#owner.rooms.finish(this.#room, nowMs);
   }

@@ -6,6 +6,8 @@ import { SignalTimeout } from './signal-timeout.ts';
 
 /** How long a stream without a timeout may queue for its first item. */
 export const streamPatienceMs = 10_000;
+/** Under overload, a call's steps should end within one timeout together. With more than these, the queue would get too short. */
+const mostStepsPerTimeout = 3;
 const loopCostMs = { light: 1, heavy: 2 };
 
 /** How many handlers of one method run, how long they take, and what they wait for. */
@@ -15,6 +17,8 @@ export class MethodLoad {
   /** The share of the event loop's budget that each of them is counted with. */
   loopShare = 0;
   hasStreams = false;
+  /** Of the last call that was answered, and at least 1. */
+  stepsPerCall = 1;
   readonly firstItems = new FirstItems();
   readonly signalTimeout = new SignalTimeout();
   readonly loopCost = new LoopCost();
@@ -47,7 +51,8 @@ export class MethodLoad {
     const { handler, step } = this.#operations;
     if (handler.get(rangeOf(timeoutMs))?.admits(timeoutMs, nowMs) === false) return false;
     if (step.size === 0) return true;
-    return [...step.values()].every((operation) => operation.admits(undefined, nowMs));
+    const waitsPerCall = Math.min(mostStepsPerTimeout, this.stepsPerCall);
+    return [...step.values()].every((operation) => operation.admits(undefined, nowMs, waitsPerCall));
   }
 
   /** @returns undefined for work that is not limited */

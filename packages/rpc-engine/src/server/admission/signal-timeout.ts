@@ -7,20 +7,12 @@ const refutingFactor = 1.25;
  */
 export class SignalTimeout {
   timeoutMs = Infinity;
-  /** Of the last call that was answered. */
-  #steps = 1;
-
-  /** Each step gets an equal part. */
-  get stepTimeoutMs(): number {
-    return this.timeoutMs / this.#steps;
-  }
 
   onTimeout(afterMs: number): void {
     this.timeoutMs = afterMs;
   }
 
-  onAnswer(afterMs: number, steps: number): void {
-    this.#steps = Math.max(1, steps);
+  onAnswer(afterMs: number): void {
     if (afterMs > refutingFactor * this.timeoutMs) this.timeoutMs = Infinity;
   }
 }
