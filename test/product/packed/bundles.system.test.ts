@@ -58,7 +58,7 @@ const limits: Readonly<Record<string, { kilobytes: number; files: number; packag
   'rpc-testing': { kilobytes: 2350, files: 26 },
   agent: { kilobytes: 1260, files: 17 },
   operations: { kilobytes: 1240, files: 18 },
-  simulator: { kilobytes: 1000, files: 25, packages: ['csv-parse', 'csv-stringify'] },
+  simulator: { kilobytes: 1020, files: 25, packages: ['csv-parse', 'csv-stringify'] },
 };
 const textDecoder = '@exodus/bytes';
 

@@ -84,7 +84,10 @@ export class OverloadSigns {
     this.#later = point;
   }
 
-  #isCutInVain({ concurrency, latencyMs, atMs }: Point, { runningAtStart, allowedMs }: HandlerSample): boolean {
+  #isCutInVain(
+    { concurrency, latencyMs, atMs }: Point,
+    { runningAtStart, allowedMs }: HandlerSample,
+  ): boolean {
     const peak = this.#peak;
     const isSlow = latencyMs > allowedMs / 2;
     if (isSlow && latencyMs < usualFactor * this.#recent.usualMs) return true;
