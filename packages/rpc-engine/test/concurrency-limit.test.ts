@@ -131,3 +131,20 @@ test('a call that has waited for its session is rejected only if its handler wou
     });
   expect([30, 100].map(withLeft)).toEqual([true, false]);
 });
+
+test('a call with steps that has waited for its session runs, unless its deadline is its own', () => {
+  const { clock, scheduler } = serverWithDatabase();
+  const call = { method: 'order', readyAtMs: 0, deadlineMs: timeoutMs, shed: () => undefined };
+  scheduler.add({
+    ...call,
+    start(admission) {
+      const onStepEnd = admission.onStep(timeoutMs);
+      clock.runFor(8_000);
+      onStepEnd(false);
+      admission.finish();
+    },
+  });
+  const waited = { ...call, sentAtMs: 0, readyAtMs: 6_000, start: () => undefined };
+  expect(scheduler.hasMissedItsTurn(waited)).toBe(false);
+  expect(scheduler.hasMissedItsTurn({ ...waited, isDeadlineFirm: true })).toBe(true);
+});

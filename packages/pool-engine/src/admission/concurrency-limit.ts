@@ -2,7 +2,7 @@ import { OverloadSigns } from './overload-signs.ts';
 import { RecentHandlers } from './recent-handlers.ts';
 import type { HandlerSample } from './recent-handlers.ts';
 
-/** The target latency, as a share of the callers' timeout: at first, at most while handlers are late, and its floor. */
+/** The target latency, as a share of the callers' timeout: at first, at most while handlers are late, its floor, and how far admissions raise it again. */
 const targetShare = { first: 0.85, whileLate: 0.5, last: 1 / 5, sustained: 0.55 };
 /** The floor is also this multiple of the no-load latency, so that the resource is never idle. */
 const floorFactor = 1.4;

@@ -177,11 +177,14 @@ export class CallScheduler implements AdmissionOwner {
   }
 
   /** Whether a call that has waited for earlier ones of its session has less time left than its handler needs. */
-  hasMissedItsTurn({ method, readyAtMs, sentAtMs = readyAtMs, deadlineMs }: ScheduledCall): boolean {
+  hasMissedItsTurn(call: ScheduledCall): boolean {
+    const { method, readyAtMs, sentAtMs = readyAtMs, deadlineMs } = call;
     const allowedMs = deadlineMs - sentAtMs;
     if (readyAtMs - sentAtMs < allowedMs / 2 || readyAtMs >= deadlineMs) return false;
-    const { usualMs = 0, hasStreams } = this.#loadOf(method);
-    return !hasStreams && readyAtMs + durationSpread * usualMs > deadlineMs;
+    const { usualMs = 0, hasStreams, hasSteps } = this.#loadOf(method);
+    // The default timeout starts again at each step, and does not apply to streams.
+    const mayOutlastDeadline = hasStreams || (hasSteps && call.isDeadlineFirm !== true);
+    return !mayOutlastDeadline && readyAtMs + durationSpread * usualMs > deadlineMs;
   }
 
   onExpiry(): void {

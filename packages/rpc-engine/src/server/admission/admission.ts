@@ -94,6 +94,7 @@ export class Admission {
     const patience = { timeoutMs: timeoutMs ?? streamPatienceMs, isAssumed: timeoutMs === undefined };
     const wait = this.#room.load.beginWait('step', patience, host.nowMs());
     const { load } = this.#room;
+    load.hasSteps = true;
     this.#steps++;
     return (hasThrown) =>
       this.#end(wait, load.signalTimeout.timeoutMs / load.stepsPerCall, hasThrown, host.nowMs());

@@ -17,6 +17,7 @@ export class MethodLoad {
   /** The share of the event loop's budget that each of them is counted with. */
   loopShare = 0;
   hasStreams = false;
+  hasSteps = false;
   /** Of the last call that was answered, and at least 1. */
   stepsPerCall = 1;
   readonly firstItems = new FirstItems();
