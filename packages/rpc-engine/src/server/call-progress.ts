@@ -107,7 +107,7 @@ export class CallProgress {
   }
 
   /**
-   * @param isPaced its changes are looked at, which takes time in proportion to the state
+   * @param isPaced its changes are looked at
    * @param hasReader false once the reader has left
    * @returns whether the item is to be sent, or why the stream cannot go on
    */
@@ -116,7 +116,7 @@ export class CallProgress {
     const kind = position.add(item, hasReader);
     if (kind === 'diverged' || this.#hasGap) return diverged(this.#method, position.delivered.count);
     const looks = isPaced || position.isContinuing || this.#check !== undefined;
-    const own = looks && this.#state !== undefined ? this.#state.changes() : noFields;
+    const own = looks && this.#state !== undefined ? this.#state.changesSoFar() : noFields;
     const failure = this.#failureAt(false, own ?? noFields);
     if (failure !== undefined || kind === 'repeated') return failure ?? false;
     const listed = own === undefined ? this.#resume.own : this.#listed(own, isPaced);

@@ -101,7 +101,7 @@ export class CallWork {
 
   /** It has changed the state. */
   get hasEffects(): boolean {
-    return this.#state !== undefined && this.#state.changes()?.size !== 0;
+    return this.#state !== undefined && this.#state.changesSoFar()?.size !== 0;
   }
 
   get isLive(): boolean {
@@ -342,7 +342,8 @@ export class CallWork {
     const divergence = this.#progress?.failureToCommit(isCutShort);
     if (divergence !== undefined) return divergence;
     const duplicate = this.#isStream ? this.checkKey() : undefined;
-    if (duplicate !== undefined && this.hasEffects) return duplicate;
+    if (duplicate !== undefined && this.#state !== undefined && this.#state.changes()?.size !== 0)
+      return duplicate;
     if (this.access?.deletesSession === true && unfinished !== undefined && this.#journal === undefined)
       return blockedBy(unfinished);
     try {

@@ -5,6 +5,7 @@ import { assignFields, changedNames, lazyNames, linkedNames } from '../state-fie
 import type { Fields } from '../state-fields.ts';
 import type { FieldWatch } from './field-watch.ts';
 import type { KeptState } from './kept-state.ts';
+import { StateSnapshot } from './state-snapshot.ts';
 
 /** Replaced values of fields that are checked for changes at a commit. A handler that holds on to one has mostly taken it early. */
 const maxReplacedValues = 64;
@@ -24,6 +25,10 @@ export class WorkingState {
   #replacedLength = 0;
   #conflict: string | undefined;
   #watch: FieldWatch | undefined;
+  /** The fields that `changesSoFar` has found changed, each with an empty text. */
+  #known: Map<string, string> | undefined;
+  /** Of the other fields. It only saves time, so it takes no part of the memory budget, and a full garbage collection frees it. */
+  #snapshot: WeakRef<StateSnapshot> | undefined;
 
   /** @param object was read from the kept state as it is now */
   constructor(kept: KeptState, object: object) {
@@ -50,6 +55,22 @@ export class WorkingState {
     return fields && new Map(changedNames(this.#base, fields).map((name) => [name, fields.get(name) ?? '']));
   }
 
+  /**
+   * The same for a stream, which asks at each item. The state is encoded only after a write to a field that was unchanged. A field that
+   * has changed once stays in the list, but has its text only the first time.
+   */
+  changesSoFar(): Fields | undefined {
+    const known = (this.#known ??= new Map<string, string>());
+    if (this.#unwatched(() => this.#snapshot?.deref()?.isCurrent === true)) return known;
+    const exact = this.changes();
+    if (exact === undefined) return undefined;
+    const changes = new Map([...exact, ...known]);
+    for (const name of changes.keys()) known.set(name, '');
+    const unchanged = [...this.#base.keys()].filter((name) => !known.has(name));
+    this.#snapshot = new WeakRef(this.#unwatched(() => new StateSnapshot(this.object, unchanged)));
+    return changes;
+  }
+
   /** Takes over what other calls have committed. @returns the names of those fields */
   refresh(): readonly string[] {
     const { fields } = this.#kept;
@@ -61,7 +82,7 @@ export class WorkingState {
     this.#conflict ??= changedNames(this.#base, own).find((name) => names.has(name));
     if (this.#conflict !== undefined) return none;
     this.#unwatched(() => this.#assign(fields, names));
-    this.#base = fields;
+    this.#rebase(fields);
     return [...names];
   }
 
@@ -88,8 +109,13 @@ export class WorkingState {
       ({ name, value, text }) => this.#textOf(name, value) !== text,
     )?.name;
     const failure = this.failure ?? (isLast ? kept.replace(this.object) : kept.replaceFields(this.#fields()));
-    if (failure === undefined) this.#base = kept.fields;
+    if (failure === undefined) this.#rebase(kept.fields);
     return failure;
+  }
+
+  #rebase(fields: Fields): void {
+    this.#base = fields;
+    this.#known = this.#snapshot = undefined;
   }
 
   #assign(fields: Fields, names: ReadonlySet<string>): void {
