@@ -57,6 +57,23 @@ const orders = (count: number): object[] =>
     })),
   }));
 
+const eventFields = ['user', 'path', 'referrer', 'durationMs', 'region', 'plan', 'error', 'retries'];
+
+/** In 256 shapes, since each of eight properties may be absent. */
+const events = (count: number): object[] =>
+  Array.from({ length: count }, (_, id) => {
+    const event: Record<string, unknown> = { type: ['click', 'view', 'buy'][id % 3], at: 1.7e12 + id };
+    const present = scattered(id) >>> 9;
+    for (const [bit, name] of eventFields.entries())
+      if ((present >> bit) % 2 === 1) event[name] = bit % 2 === 1 ? id * bit : `${name}-${id % 50}`;
+    return event;
+  });
+
+const productsBySku = (count: number): object =>
+  Object.fromEntries(
+    Array.from({ length: count }, (_, id) => [`SKU-${id}`, { name: `Product number ${id}`, cents: id }]),
+  );
+
 const text = 'lorem ipsum '.repeat(42_000);
 
 /** Each call gets fresh objects, as from a real handler. */
@@ -65,10 +82,13 @@ const answers = {
   'list 2 kB': () => products(20),
   'list 100 kB': () => products(900),
   'list 900 kB': () => products(7_500),
+  'events 100 kB': () => events(900),
   'rows with dates 100 kB': () => customerRows(750),
   'orders 100 kB': () => ({ total: 250, items: orders(250) }),
   // The worst case: only its last member shows that it cannot be packed.
   'unpackable 100 kB': () => ({ items: products(900), index: new Map([[1, 2]]) }),
+  'dictionary 100 kB': () => productsBySku(1_900),
+  'integers 100 kB': () => Array.from({ length: 15_000 }, (_, index) => 100_000 + 7 * index),
   'text 500 kB': () => text,
 };
 

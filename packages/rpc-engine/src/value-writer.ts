@@ -1,5 +1,6 @@
 // A value travels as JSON. Notes beside it say what JSON has lost, so most values have no notes.
 import { TransportError } from '@rserpool/pool-engine';
+import { addedPropertyOf } from './array-properties.ts';
 import { dateJson } from './date-json.ts';
 import { lazyTextOf } from './lazy-fields.ts';
 import { copyRecord, isBuffer, tagOf, toBase64 } from './value-notes.ts';
@@ -163,9 +164,8 @@ export class ValueWriter {
   /** What a subclass or an assignment has added to a collection would not arrive. */
   #checkBuiltIn(value: object, place: Place, name: string): void {
     if (!isBuiltIn(value, name)) throw this.#refusal(place, `an instance of ${classOf(value)}`);
-    const key = Object.keys(value).at(-1);
-    if (key !== undefined && !(name === 'Array' && /^\d+$/.test(key)))
-      throw this.#refusal({ parent: place, key }, `a property added to ${name}`);
+    const key = Array.isArray(value) ? addedPropertyOf(value) : Object.keys(value).at(-1);
+    if (key !== undefined) throw this.#refusal({ parent: place, key }, `a property added to ${name}`);
   }
 
   #visitArray(items: readonly unknown[], place: Place): unknown {

@@ -34,7 +34,7 @@ export const maxPackedDepth = 100;
 export const maxKeysOfShape = 128;
 export const maxShapes = 1_024;
 
-/** Dates are from the years 0 to 9999. The JSON form of other dates depends on more methods that a program can replace. */
+/** Dates are from the years 0 to 9999. Other dates have a longer JSON form. */
 export function isPackableTime(timeMs: number): boolean {
   return timeMs >= -62_167_219_200_000 && timeMs < 253_402_300_800_000;
 }

@@ -1,17 +1,11 @@
-// Checks and writes a tree of plain data in one pass. For anything else it gives up, and ValueWriter decides. It runs no code of the program,
-// such as a getter or a trap of a proxy, so a program cannot notice an attempt.
+// Checks and writes a tree of plain data in one pass. For anything else it gives up, and ValueWriter decides. So a getter may run twice.
 import { allocate, borrowUtf8 } from '@rserpool/pool-engine/internal';
-import { datePrototype, writesPlainDates, writesPlainJson } from './built-ins.ts';
+import { addedPropertyOf } from '../array-properties.ts';
 import { maxValueBytes } from '../values.ts';
 import * as format from './format.ts';
-import { JsonSize, integerBytes, keyBytesOf } from './json-size.ts';
+import { fitsAsJson, integerBytes, noteBytes } from './json-size.ts';
 import { ShapeTree } from './shape-tree.ts';
 import type { Shape } from './shape-tree.ts';
-
-export interface PackOptions {
-  /** `util.types` of Node, Deno or Bun. The language itself cannot answer these questions. */
-  readonly types: Readonly<Record<'isProxy' | 'isBoxedPrimitive', (value: object) => boolean>>;
-}
 
 export interface Packed {
   readonly data: Uint8Array;
@@ -22,6 +16,7 @@ export interface Packed {
 /** Roughly the time that the packed form saves over JSON on both sides, in units of 30 ns. */
 const gainOf = {
   result: -32,
+  /** One that no earlier record has had after the same keys. */
   newKey: -8,
   repeatedKey: 2,
   /** The decoder needs more time and more memory than JSON.parse for objects with such keys. */
@@ -36,57 +31,60 @@ const gainOf = {
 /** Made once, since a stack trace would take longer than most attempts. */
 const notPackable = new Error('not a tree of plain data');
 
-/** Holds the structure of one value at a time. Memory is taken only as far as it is written. */
-let scratch: DataView | undefined;
+/** The buffer for the structure, while no packer has it. Memory is taken only as far as it is written. */
+let idleView: DataView | undefined;
 
-const { __lookupGetter__: lookupGetter } = Object.prototype as unknown as {
-  readonly __lookupGetter__: (this: object, key: number) => unknown;
-};
-
-/** @returns undefined unless the caller would get exactly the same from the value's JSON form */
-export function pack(value: object, options: PackOptions): Packed | undefined {
-  if (!writesPlainJson()) return undefined;
+/** @returns undefined unless it is a tree of plain data whose JSON form would fit into a message too */
+export function pack(value: object): Packed | undefined {
+  // The packer's loops would take such a key for one of each record.
+  if (Object.keys(Object.prototype).length > 0) return undefined;
+  // A getter can start a call whose result is packed meanwhile. That packer finds no idle buffer, and makes its own.
+  const view = idleView ?? new DataView(new ArrayBuffer(maxValueBytes));
+  idleView = undefined;
   try {
-    return new Packer((scratch ??= new DataView(new ArrayBuffer(maxValueBytes))), options).pack(value);
+    return new Packer(view).pack(value);
   } catch {
-    return undefined; // also at the end of the scratch buffer, and for an object that only inherits from Date
+    return undefined; // also at the end of the buffer, and if a getter throws
+  } finally {
+    idleView = view;
   }
 }
 
-/** Its methods get `pathBytes`, the size of the path that a note for the value would have in the JSON form. */
+/** Its methods get `pathBytes`, an upper bound for the path that a note for the value would have in the JSON form. */
 class Packer {
   readonly #view: DataView;
-  readonly #types: PackOptions['types'];
   /** The objects that contain no other object. Any object that occurs twice repeats one of these, and a cycle exceeds the depth. */
   readonly #leaves = new Set<object>();
   readonly #shapes = new ShapeTree();
-  readonly #size = new JsonSize();
+  readonly #floats: number[] = [];
   #at = format.offsetBytes;
   #text = '';
   #depth = 0;
   #shapeCount = 0;
-  #hasDates = false;
+  /** An upper bound for the JSON form, without `#text` and `#floats`. */
+  #jsonBytes = '\t![]'.length;
   #gain = gainOf.result;
 
-  constructor(view: DataView, { types }: PackOptions) {
+  constructor(view: DataView) {
     this.#view = view;
-    this.#types = types;
   }
 
   pack(value: object): Packed | undefined {
     this.#object(value, '""'.length);
     const structureBytes = this.#at;
+    const text = this.#text;
     // UTF-8 has no half of a surrogate pair, and decoders drop a byte order mark.
-    if (this.#text.length > maxValueBytes || !this.#text.isWellFormed() || this.#text.startsWith('\ufeff'))
+    if (text.length > maxValueBytes || !text.isWellFormed() || text.startsWith('\ufeff')) return undefined;
+    const utf8 = borrowUtf8(text);
+    if (structureBytes + utf8.length > maxValueBytes) return undefined;
+    if (!fitsAsJson(this.#jsonBytes, { text, textBytes: utf8.length, floats: this.#floats }))
       return undefined;
-    const text = borrowUtf8(this.#text);
-    if (structureBytes + text.length > maxValueBytes || !this.#size.fits(this.#text, text.length))
-      return undefined;
-    if (text.length > this.#text.length) this.#gain += this.#text.length * gainOf.unitOfNonAsciiText;
+    this.#gain += this.#shapes.keyCount * gainOf.newKey;
+    if (utf8.length > text.length) this.#gain += text.length * gainOf.unitOfNonAsciiText;
     this.#view.setUint32(0, structureBytes, true);
-    const data = allocate(structureBytes + text.length);
+    const data = allocate(structureBytes + utf8.length);
     data.set(new Uint8Array(this.#view.buffer, 0, structureBytes));
-    data.set(text, structureBytes);
+    data.set(utf8, structureBytes);
     return { data, isWorthwhile: this.#gain > 0 };
   }
 
@@ -102,13 +100,13 @@ class Packer {
 
   #constant(tag: number, jsonBytes: number): void {
     this.#byte(tag);
-    this.#size.knownBytes += jsonBytes;
+    this.#jsonBytes += jsonBytes;
   }
 
   #string(text: string): void {
     const { length } = text;
     this.#text += text;
-    this.#size.knownBytes += '""'.length;
+    this.#jsonBytes += '""'.length;
     if (length < 256 - format.firstShortStringTag) this.#byte(format.firstShortStringTag + length);
     else {
       this.#byte(format.stringTag);
@@ -118,31 +116,32 @@ class Packer {
 
   #number(number: number, pathBytes: number): void {
     if ((number | 0) !== number || Object.is(number, -0)) {
-      this.#size.addFloat(number, pathBytes);
+      // JSON needs a note for these, and has all but -0 in quotes.
+      if (number === 0 || !Number.isFinite(number)) this.#jsonBytes += noteBytes('"number"', pathBytes);
+      this.#floats.push(number);
       this.#gain += gainOf.float;
       this.#float(format.floatTag, number);
       return;
     }
-    this.#size.knownBytes += integerBytes(number);
+    this.#jsonBytes += integerBytes(number);
     if (number >= 0 && number < format.firstShortStringTag - format.firstSmallIntegerTag)
       this.#byte(format.firstSmallIntegerTag + number);
     else {
       this.#byte(format.integerTag);
-      this.#view.setInt32(this.#at, number, true);
+      this.#view.setInt32(this.#at, number | 0, true);
       this.#at += 4;
     }
   }
 
   #object(value: object, pathBytes: number): void {
-    if (this.#types.isProxy(value)) throw notPackable;
     const leavesBefore = this.#leaves.size;
-    if (++this.#depth > format.maxPackedDepth || this.#size.knownBytes > maxValueBytes) throw notPackable;
+    if (++this.#depth > format.maxPackedDepth || this.#jsonBytes > maxValueBytes) throw notPackable;
     const prototype: unknown = Object.getPrototypeOf(value);
     if (Array.isArray(value)) {
       if (prototype !== Array.prototype) throw notPackable;
       this.#array(value, pathBytes);
     } else if (prototype === Object.prototype) this.#record(value, pathBytes);
-    else if (prototype === datePrototype) this.#date(value as Date, pathBytes);
+    else if (prototype === globalThis.Date.prototype) this.#date(value as Date, pathBytes);
     else if (prototype === null) this.#bareRecord(value, pathBytes);
     else throw notPackable;
     const isLeaf = this.#leaves.size === leavesBefore;
@@ -151,100 +150,78 @@ class Packer {
   }
 
   #date(date: Date, pathBytes: number): void {
-    if (!this.#hasDates && !writesPlainDates()) throw notPackable;
-    this.#hasDates = true;
-    this.#gain += gainOf.date;
-    if (Reflect.ownKeys(date).length > 0) throw notPackable;
     const timeMs = date.getTime();
-    if (!format.isPackableTime(timeMs)) throw notPackable;
-    this.#size.addDate(pathBytes);
+    if (!format.isPackableTime(timeMs) || Object.keys(date).length > 0) throw notPackable;
+    this.#gain += gainOf.date;
+    this.#jsonBytes += '"0000-00-00T00:00:00.000Z"'.length + noteBytes('date', pathBytes);
     this.#float(format.dateTag, timeMs);
   }
 
   #array(items: readonly unknown[], pathBytes: number): void {
     const { length } = items;
-    if (length > maxValueBytes || !this.#isPlainArray(items)) throw notPackable;
+    if (length > maxValueBytes || 'toJSON' in items || addedPropertyOf(items) !== undefined)
+      throw notPackable;
     this.#byte(format.arrayTag);
     this.#count(length);
     this.#gain += length * gainOf.item;
-    this.#size.knownBytes += '['.length + Math.max(length, 1);
+    this.#jsonBytes += '['.length + Math.max(length, 1);
+    const itemPathBytes = pathBytes + ','.length + integerBytes(length);
     for (let index = 0; index < length; index++) {
-      if (lookupGetter.call(items, index) !== undefined) throw notPackable;
       const item = items[index];
-      const itemPathBytes = pathBytes + ','.length + integerBytes(index);
       if (item !== undefined) this.#value(item, itemPathBytes);
-      else if (index in items) {
-        this.#constant(format.undefinedTag, 'null'.length);
-        this.#size.addNote('undefined', itemPathBytes);
-      } else throw notPackable;
+      else if (index in items)
+        this.#constant(format.undefinedTag, 'null'.length + noteBytes('undefined', itemPathBytes));
+      else throw notPackable;
     }
-  }
-
-  /** ValueWriter reads these three properties. Keys that are no indexes come last. */
-  #isPlainArray(items: readonly unknown[]): boolean {
-    if (
-      Object.hasOwn(items, 'toJSON') ||
-      Object.hasOwn(items, 'constructor') ||
-      Object.hasOwn(items, 'slice')
-    )
-      return false;
-    const keys = Object.keys(items);
-    return (
-      keys.length === items.length && (keys.length === 0 || keys[keys.length - 1] === `${keys.length - 1}`)
-    );
   }
 
   #bareRecord(record: object, pathBytes: number): void {
     if ('rawJSON' in record) throw notPackable; // it may be from JSON.rawJSON
-    this.#byte(format.bareTag);
-    this.#size.addNote('bare', pathBytes);
+    this.#constant(format.bareTag, noteBytes('bare', pathBytes));
     this.#record(record, pathBytes);
   }
 
   #record(record: object, pathBytes: number): void {
-    if (Object.hasOwn(record, 'toJSON') || Object.getOwnPropertySymbols(record).length > 0) throw notPackable;
-    // JSON unwraps a boxed primitive, whatever prototype it has been given.
-    if (this.#types.isBoxedPrimitive(record)) throw notPackable;
-    const keys = Object.keys(record);
-    const { keyBytes } = this.#shape(keys);
-    let allKeysBytes = 0;
+    if ('toJSON' in record || Object.getOwnPropertySymbols(record).length > 0) throw notPackable;
+    const { keys, keysBytes, stepBytes } = this.#shape(record);
+    let index = 0;
     let hasUndefined = false;
-    for (let index = 0; index < keys.length; index++) {
-      const property = Object.getOwnPropertyDescriptor(record, keys[index] ?? '');
-      const stepBytes = ','.length + (keyBytes[index] ?? 0);
-      allKeysBytes += stepBytes;
-      const member: unknown = property?.value;
+    // In this form of a loop, V8 reads the members without looking up their names.
+    for (const key in record) {
+      if (key !== keys[index++]) throw notPackable; // a getter or a proxy has changed the keys
+      const member = (record as Readonly<Record<string, unknown>>)[key];
       if (member !== undefined) this.#value(member, pathBytes + stepBytes);
-      else if (property?.writable === undefined)
-        throw notPackable; // an accessor
       else {
         hasUndefined = true;
         this.#byte(format.undefinedTag);
       }
     }
-    this.#size.knownBytes += '{'.length + Math.max(allKeysBytes + keys.length * ':'.length, 1);
-    if (hasUndefined) this.#size.addNote('keys', pathBytes + '[]'.length + allKeysBytes);
+    if (index !== keys.length) throw notPackable;
+    this.#jsonBytes += '{'.length + Math.max(keysBytes, '}'.length);
+    if (hasUndefined) this.#jsonBytes += noteBytes('keys', pathBytes) + ',[]'.length + keysBytes;
   }
 
   /** Writes the tag of a record, and its keys if they are new. */
-  #shape(keys: readonly string[]): Shape {
-    const shape = this.#shapes.find(keys);
+  #shape(record: object): Shape {
+    const shape = this.#shapes.find(record);
     if (shape === undefined) throw notPackable;
     if (shape.id >= 0) {
       this.#byte(format.recordTag);
       this.#count(shape.id);
-      this.#gain += keys.length * gainOf.repeatedKey;
+      this.#gain += shape.keyCount * gainOf.repeatedKey;
       return shape;
     }
+    const keys = Object.keys(record);
+    if (keys.length !== shape.keyCount) throw notPackable; // a proxy has changed the keys
     shape.id = this.#shapeCount++;
-    this.#gain += keys.some(format.beginsWithDigit) ? gainOf.shapeWithIndex : keys.length * gainOf.newKey;
-    shape.keyBytes = keys.map(keyBytesOf);
+    shape.keys = keys;
+    if (shape.hasIndex) this.#gain += gainOf.shapeWithIndex;
     this.#byte(format.newShapeTag);
     this.#count(keys.length);
     for (const key of keys) {
       this.#count(key.length);
       this.#text += key;
-      this.#size.knownBytes -= key.length; // the text is added as a whole, but each record counts its keys
+      this.#jsonBytes -= key.length; // the text is added as a whole, but each record counts its keys
     }
     return shape;
   }

@@ -1,22 +1,14 @@
 // Reads a packed result, which comes from the network. Each value takes at least one byte, so time and memory are linear in the message. A
 // message is also rejected if no JSON of its value could fit into one, as when it repeats a shape with long keys.
 import { decodeUtf8 } from '@rserpool/pool-engine/internal';
-import { readsPlainJson } from './built-ins.ts';
 import { addMember, define } from '../value-notes.ts';
-import { decodeText, maxValueBytes } from '../values.ts';
+import { maxValueBytes } from '../values.ts';
 import * as format from './format.ts';
-import { PackedDate, jsonFormOf } from './json-form.ts';
 import { StringReader } from './string-reader.ts';
 
 /** @throws RangeError if it is malformed */
 export function unpack(data: Uint8Array): unknown {
-  if (readsPlainJson()) return new Unpacker(data, (timeMs) => new globalThis.Date(timeMs)).unpack();
-  return decodeText(unpackToJsonForm(data));
-}
-
-/** The text that the server would have sent without packing. @throws RangeError if it is malformed */
-export function unpackToJsonForm(data: Uint8Array): string {
-  return jsonFormOf(new Unpacker(data, (timeMs) => new PackedDate(timeMs)).unpack());
+  return new Unpacker(data).unpack();
 }
 
 function malformed(reason: string): RangeError {
@@ -87,7 +79,6 @@ const minDateBytes = '"0000-00-00T00:00:00.000Z"["date",[""]]'.length;
 class Unpacker {
   readonly #view: DataView;
   readonly #strings: StringReader;
-  readonly #dateOf: (timeMs: number) => object;
   readonly #shapes: Shape[] = [];
   /** Where the structure ends. */
   readonly #end: number;
@@ -98,7 +89,7 @@ class Unpacker {
   /** Each array pays for the first byte of its items. Strings are left out, since they cannot be repeated. */
   #jsonBytesLeft = maxValueBytes;
 
-  constructor(data: Uint8Array, dateOf: (timeMs: number) => object) {
+  constructor(data: Uint8Array) {
     if (data.length < format.offsetBytes) throw malformed('it is cut off');
     this.#view = new DataView(data.buffer, data.byteOffset, data.length);
     this.#end = this.#view.getUint32(0, true);
@@ -107,7 +98,6 @@ class Unpacker {
     if (text === '' && this.#end < data.length) throw malformed('its text is not UTF-8');
     this.#strings = new StringReader(text);
     this.#itemsLeft = this.#end;
-    this.#dateOf = dateOf;
   }
 
   unpack(): unknown {
@@ -167,7 +157,7 @@ class Unpacker {
     if (!Number.isInteger(timeMs) || !format.isPackableTime(timeMs))
       throw malformed('a date is out of range');
     this.#spend(minDateBytes);
-    return this.#dateOf(timeMs);
+    return new globalThis.Date(timeMs); // a value, not the clock
   }
 
   #array(): unknown[] {

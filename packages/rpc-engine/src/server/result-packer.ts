@@ -1,5 +1,4 @@
 import { pack } from '../packed/pack.ts';
-import type { PackOptions } from '../packed/pack.ts';
 
 /** An attempt in vain costs about as much as a result's JSON form, and more while V8 has not compiled the packer. This keeps the loss near 1 %. */
 const maxPauseResults = 255;
@@ -16,12 +15,7 @@ interface Pause {
  * changes only their form: the caller gets the same value from both.
  */
 export class ResultPacker {
-  readonly #options: PackOptions;
   readonly #pauses = new Map<string, Pause>();
-
-  constructor(options: PackOptions) {
-    this.#options = options;
-  }
 
   /** @returns undefined if it has to be encoded as JSON */
   pack(method: string, result: unknown): Uint8Array | undefined {
@@ -31,7 +25,7 @@ export class ResultPacker {
       pause.resultsLeft--;
       return undefined;
     }
-    const packed = pack(result, this.#options);
+    const packed = pack(result);
     if (packed?.isWorthwhile === true) this.#pauses.delete(method);
     else this.#pause(method, Math.min(2 * (pause?.results ?? 0) + 1, maxPauseResults));
     return packed?.data;

@@ -6,7 +6,7 @@ import { unpack } from '../../src/packed/unpack.ts';
 import { decodeText, encodeValue } from '../../src/values.ts';
 
 export function tryToPack(value: object): Uint8Array | undefined {
-  return pack(value, { types })?.data;
+  return pack(value)?.data;
 }
 
 export function packed(value: object): Uint8Array {
@@ -32,18 +32,17 @@ export function describe(value: unknown, seen = new Map<unknown, number>()): unk
 }
 
 /** Changes built-ins. @returns how to undo that */
-export type Setting = (events: string[]) => () => void;
+export type Setting = () => () => void;
 const unchanged: Setting = () => () => undefined;
 
 export interface Case {
-  /** Makes the result. Code of the program that runs later reports that in `events`. */
-  readonly make: (events: string[]) => object;
+  readonly make: () => object;
   readonly server?: Setting;
   readonly client?: Setting;
 }
 
-function within<Result>(setting: Setting, events: string[], work: () => Result): Result {
-  const undo = setting(events);
+function within<Result>(setting: Setting, work: () => Result): Result {
+  const undo = setting();
   try {
     return work();
   } finally {
@@ -52,25 +51,21 @@ function within<Result>(setting: Setting, events: string[], work: () => Result):
 }
 
 function send({ make, server = unchanged, client = unchanged }: Case, packs: boolean) {
-  const events: string[] = [];
-  const value = make(events);
+  const value = make();
   try {
     const sent = within(
       server,
-      events,
       () => (packs ? tryToPack(value) : undefined) ?? (encodeValue(value, 'result') as string),
     );
-    const received = within(client, events, () =>
-      typeof sent === 'string' ? decodeText(sent) : unpack(sent),
-    );
-    return { isPacked: typeof sent !== 'string', outcome: { value: describe(received), events } };
+    const received = within(client, () => (typeof sent === 'string' ? decodeText(sent) : unpack(sent)));
+    return { isPacked: typeof sent !== 'string', outcome: { value: describe(received) } };
   } catch (thrown) {
     const { name, message, code } = thrown as Error & { code?: string };
-    return { isPacked: false, outcome: { name, message, code, events } };
+    return { isPacked: false, outcome: { name, message, code } };
   }
 }
 
-/** Asserts that the client gets the same from both forms, and that the same code of the program runs. @returns whether it was packed */
+/** Asserts that the client gets the same from both forms. @returns whether it was packed */
 export function assertSame(sample: Case): boolean {
   const { isPacked, outcome } = send(sample, true);
   assert.deepEqual(outcome, send(sample, false).outcome);

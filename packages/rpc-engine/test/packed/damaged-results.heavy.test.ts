@@ -2,9 +2,9 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readReply } from '../../src/call-messages.ts';
 import * as format from '../../src/packed/format.ts';
-import { unpack, unpackToJsonForm } from '../../src/packed/unpack.ts';
+import { unpack } from '../../src/packed/unpack.ts';
 import { shortMessage } from '../../src/short-heads.ts';
-import { decodeText } from '../../src/values.ts';
+import { decodeText, textOfValue } from '../../src/values.ts';
 import { describe, packed } from './both-forms.ts';
 import { plainTree } from './generated-values.ts';
 
@@ -32,7 +32,7 @@ function outcomeOf(data: Uint8Array): 'rejected' | 'read' {
       return 'rejected';
     throw thrown;
   }
-  expect(describe(decodeText(unpackToJsonForm(data)))).toEqual(describe(value));
+  expect(describe(decodeText(textOfValue(value, 'result')))).toEqual(describe(value));
   return 'read';
 }
 
@@ -145,12 +145,6 @@ test.each([
   ],
 ])('a message is rejected because %s', (reason, data) => {
   expect(() => unpack(data)).toThrow(new RangeError(`malformed packed result: ${reason}`));
-});
-
-test('a long key is not repeated without limit in the notes of the JSON form', () => {
-  const dates = [arrayTag, ...count(20_000), ...repeated(20_000, [dateTag, ...float(0)])];
-  const data = messageOf([newShapeTag, 1, ...count(longKey.length), ...dates], longKey);
-  expect(() => unpackToJsonForm(data)).toThrow('its JSON would exceed');
 });
 
 test('a reply with a damaged result is no reply', () => {

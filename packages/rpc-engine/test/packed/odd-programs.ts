@@ -11,21 +11,8 @@ const rows = (): object[] =>
     get: id,
   }));
 
-/** Reports each read, and returns another value each time. */
-function counting(events: string[], name: string): PropertyDescriptor {
-  return { get: () => events.push(name), enumerable: true, configurable: true };
-}
-
-function spied<Target extends object>(events: string[], target: Target): Target {
-  const traps = Object.getOwnPropertyNames(Reflect).map((name) => [
-    name,
-    (...args: unknown[]): unknown => {
-      events.push(name);
-      return Reflect.apply(Reflect.get(Reflect, name) as () => unknown, undefined, args);
-    },
-  ]);
-  return new Proxy(target, Object.fromEntries(traps) as object);
-}
+const getter: PropertyDescriptor = { get: () => 7, enumerable: true, configurable: true };
+const hiddenGetter: PropertyDescriptor = { ...getter, enumerable: false };
 
 function revoked(): object {
   const { proxy, revoke } = Proxy.revocable({}, {});
@@ -37,10 +24,8 @@ const nested = (depth: number): object => (depth === 1 ? [] : [nested(depth - 1)
 const withProperty = Object.defineProperty<object>;
 const withPrototype = (value: object, prototype: object | null) =>
   Object.setPrototypeOf(value, prototype) as object;
-const toJson = (events: string[]): PropertyDescriptor => ({
-  value: () => events.push('toJSON'),
-  configurable: true,
-});
+const toJson: PropertyDescriptor = { value: () => 'other', configurable: true };
+const longList = (): number[] => Array.from({ length: 100 }, (_, index) => index);
 const { rawJSON = (): object => ({}) } = JSON as { rawJSON?: (text: string) => object };
 
 class Row {
@@ -48,38 +33,43 @@ class Row {
 }
 
 /** Each follows some plain rows, so that an attempt to pack fails late. */
-const oddValues: Record<string, (events: string[]) => unknown> = {
-  'a getter': (events) => withProperty({ a: 1 }, 'b', counting(events, 'b')),
-  'a getter that throws': (events) => ({
+const oddValues: Record<string, () => unknown> = {
+  'a getter': () => withProperty({ a: 1 }, 'b', getter),
+  'a getter that throws': () => ({
     get a(): never {
-      throw new Error(`read ${events.push('a')}`);
+      throw new Error('unreadable');
     },
   }),
   'a setter alone': () => withProperty({}, 'a', { set: () => undefined, enumerable: true }),
   'a setter alone for an item': () => withProperty([1], 0, { set: () => undefined }),
-  'a hidden getter': (events) => withProperty({}, 'a', { ...counting(events, 'a'), enumerable: false }),
-  'a getter for an item': (events) => withProperty([1, 2], 1, counting(events, 'item')),
-  'a getter on an array': (events) => withProperty([1], 'total', counting(events, 'total')),
-  'a getter on a date': (events) => withProperty(new Date(1), 'getTime', counting(events, 'getTime')),
-  'a getter for toJSON': (events) =>
-    withProperty({}, 'toJSON', { ...counting(events, 'toJSON'), enumerable: false }),
-  'a getter for a constructor': (events) =>
-    withProperty([1], 'constructor', { ...counting(events, 'constructor'), enumerable: false }),
-  'a getter for a tag': (events) =>
-    withProperty(new Date(1), Symbol.toStringTag, { ...counting(events, 'tag'), enumerable: false }),
-  'a hidden toJSON': (events) => withProperty({ a: 1 }, 'toJSON', toJson(events)),
-  'an array with toJSON': (events) => withProperty([1], 'toJSON', toJson(events)),
-  'a date with toJSON': (events) => withProperty(new Date(1), 'toJSON', toJson(events)),
-  'an array with its own slice': () => withProperty([NaN], 'slice', { value: 1 }),
+  'a hidden getter': () => withProperty({}, 'a', hiddenGetter),
+  'a getter for an item': () => withProperty([1, 2], 1, getter),
+  'a getter on an array': () => withProperty([1], 'total', getter),
+  'a getter on a date': () => withProperty(new Date(1), 'getTime', getter),
+  'a getter for toJSON': () => withProperty({}, 'toJSON', hiddenGetter),
+  'a getter that deletes a later property': () => ({
+    get a() {
+      return Reflect.deleteProperty(this, 'b');
+    },
+    b: 1,
+    c: 2,
+  }),
+  'a hidden toJSON': () => withProperty({ a: 1 }, 'toJSON', toJson),
+  'an array with toJSON': () => withProperty([1], 'toJSON', toJson),
+  'a date with a property': () => Object.assign(new Date(1), { zone: 'UTC' }),
   'an array with a property': () => Object.assign([1], { total: 1 }),
+  'a long array with a property': () => Object.assign(longList(), { total: 1 }),
+  'a long array with a hole and a property': () => Object.assign(longList(), { length: 101, total: 1 }),
+  'a long array with a hole': () => Object.assign(longList(), { length: 101 }),
+  'an array with a negative index': () => Object.assign([1], { [-1]: 1 }),
   'a hidden item beside a property': () =>
     withProperty(Object.assign([1], { total: 1 }), 0, { enumerable: false }),
-  'a proxy of a record': (events) => spied(events, { a: 1 }),
-  'a proxy of an array': (events) => spied(events, [1]),
-  'a proxy of a date': (events) => spied(events, new Date(1)),
+  'a proxy of a record': () => new Proxy({ a: 1 }, {}),
+  'a proxy of an array': () => new Proxy([1], {}),
+  'a proxy of a date': () => new Proxy(new Date(1), {}),
   'a revoked proxy': revoked,
-  'a proxy as the prototype': (events) => withPrototype({ a: 1 }, spied(events, {})),
-  'a proxy as the prototype of an array': (events) => withPrototype([1], spied(events, [])),
+  'a proxy as the prototype': () => withPrototype({ a: 1 }, new Proxy({}, {})),
+  'a proxy as the prototype of an array': () => withPrototype([1], new Proxy([], {})),
   'a symbol key': () => ({ [Symbol.iterator]: 1 }),
   'a hidden symbol key': () => withProperty({ a: 1 }, Symbol.iterator, { value: 1 }),
   'a hidden key': () => withProperty({ a: 1 }, 'b', { value: 1 }),
@@ -97,8 +87,6 @@ const oddValues: Record<string, (events: string[]) => unknown> = {
   'an heir of Array': () => withPrototype({}, Array.prototype),
   'an array without a prototype': () => withPrototype([1], null),
   'a date as a record': () => withPrototype(new Date(1), Object.prototype),
-  'a boxed number as a record': () => withPrototype(Object(1) as object, Object.prototype),
-  'a boxed bigint as a record': () => withPrototype(Object(1n) as object, Object.prototype),
   'raw JSON': () => rawJSON('1e1000'),
   'an instance': () => new Row(),
   'a shared record': () => Array<object>(2).fill({}),
@@ -135,15 +123,11 @@ const oddValues: Record<string, (events: string[]) => unknown> = {
   ),
 };
 
-function replacing(
-  owner: object,
-  key: PropertyKey,
-  propertyOf: (events: string[]) => PropertyDescriptor,
-): Setting {
-  return (events) => {
+function replacing(owner: object, key: PropertyKey, property: PropertyDescriptor): Setting {
+  return () => {
     const before = Object.getOwnPropertyDescriptor(owner, key);
     const restored = before && withPrototype(before, null);
-    Object.defineProperty(owner, key, { ...propertyOf(events), configurable: true });
+    Object.defineProperty(owner, key, { ...property, configurable: true });
     return () => {
       if (restored === undefined) Reflect.deleteProperty(owner, key);
       else Object.defineProperty(owner, key, restored);
@@ -151,55 +135,20 @@ function replacing(
   };
 }
 
-/** Replaces a method by one that reports its calls, and changes its result. */
-function wrapping(owner: object, name: string, change: (result: never) => unknown): Setting {
-  const original = Reflect.get(owner, name) as () => never;
-  return replacing(owner, name, (events) => ({
-    value(this: unknown, ...args: unknown[]): unknown {
-      events.push(typeof args[0] === 'string' ? args[0] : name);
-      return change(Reflect.apply(original, this, args) as never);
-    },
-  }));
-}
-
-const trap = (events: string[]): PropertyDescriptor => ({ set: () => void events.push('set') });
+const trap: PropertyDescriptor = { set: () => undefined };
 const OriginalDate = Date;
 
 const settings: Record<string, Setting> = {
   'Object.prototype.toJSON': replacing(Object.prototype, 'toJSON', toJson),
-  'a getter for Object.prototype.toJSON': replacing(Object.prototype, 'toJSON', (events) => ({
-    get: () => void events.push('toJSON'),
-  })),
   'Array.prototype.toJSON': replacing(Array.prototype, 'toJSON', toJson),
   'BigInt.prototype.toJSON': replacing(BigInt.prototype, 'toJSON', toJson),
   'String.prototype.toJSON': replacing(String.prototype, 'toJSON', toJson),
-  'Date.prototype.toJSON': wrapping(Date.prototype, 'toJSON', () => '2020-02-02'),
-  toISOString: wrapping(Date.prototype, 'toISOString', (text: string) => text.slice(0, 10)),
-  getUTCHours: wrapping(Date.prototype, 'getUTCHours', (hours: number) => hours + 1),
-  getTime: wrapping(Date.prototype, 'getTime', () => 0),
-  'a tag for dates': replacing(Date.prototype, Symbol.toStringTag, () => ({ value: 'Instant' })),
-  'Object.keys': wrapping(Object, 'keys', (keys: string[]) => keys.toSorted()),
-  'JSON.stringify': wrapping(JSON, 'stringify', (text: string) => text.replace('row', 'line')),
-  'JSON.parse': wrapping(JSON, 'parse', (value: unknown[]) =>
-    Array.isArray(value[0]) ? value : [...value, 1],
-  ),
-  'a proxy of JSON.parse': replacing(JSON, 'parse', (events) => ({ value: spied(events, JSON.parse) })),
-  JSON: replacing(globalThis, 'JSON', (events) => ({ value: spied(events, JSON) })),
-  Date: replacing(globalThis, 'Date', (events) => ({
-    value: class Date extends OriginalDate {
-      constructor(time: string) {
-        super(time);
-        events.push(time);
-      }
-    },
-  })),
-  'an enumerable property of all objects': replacing(Object.prototype, 'extra', (events) =>
-    counting(events, 'extra'),
-  ),
+  'the Date of fake timers': replacing(globalThis, 'Date', { value: class Date extends OriginalDate {} }),
+  'an enumerable property of all objects': replacing(Object.prototype, 'extra', getter),
   'a setter of all objects': replacing(Object.prototype, 'name', trap),
   'a setter of all objects for an index': replacing(Object.prototype, 777, trap),
-  'a read-only property of all objects': replacing(Object.prototype, 'name', () => ({ value: 'fixed' })),
-  'Object.prototype.get': replacing(Object.prototype, 'get', () => ({ value: () => 1 })),
+  'a read-only property of all objects': replacing(Object.prototype, 'name', { value: 'fixed' }),
+  'Object.prototype.get': replacing(Object.prototype, 'get', { value: () => 1 }),
 };
 
 /** Also has the index 777. */
@@ -210,10 +159,7 @@ const longRows = (): object => [
 
 export const oddPrograms: Record<string, Case> = {
   ...Object.fromEntries(
-    Object.entries(oddValues).map(([name, make]) => [
-      name,
-      { make: (events: string[]) => [...rows(), make(events)] },
-    ]),
+    Object.entries(oddValues).map(([name, make]) => [name, { make: () => [...rows(), make()] }]),
   ),
   ...Object.fromEntries(
     Object.entries(settings).flatMap(([name, setting]): [string, Case][] => [
@@ -223,7 +169,7 @@ export const oddPrograms: Record<string, Case> = {
   ),
   'a byte order mark at the start': { make: () => ['\ufeffa'] },
   'a getter, at a server with Object.prototype.value': {
-    make: (events) => withProperty({}, 'a', counting(events, 'a')),
-    server: replacing(Object.prototype, 'value', () => ({ value: 7 })),
+    make: () => withProperty({}, 'a', getter),
+    server: replacing(Object.prototype, 'value', { value: 7 }),
   },
 };

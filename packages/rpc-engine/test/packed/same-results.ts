@@ -1,7 +1,9 @@
-// Checks that no program can tell a packed result from its JSON form. They need no test runner, since test/interop/runtimes runs them in Deno and Bun.
+// Checks that a packed result arrives as its JSON form does. They need no test runner, since test/interop/runtimes runs them in Deno and Bun.
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { unpack, unpackToJsonForm } from '../../src/packed/unpack.ts';
+import { unpack } from '../../src/packed/unpack.ts';
+import { encodeResult } from '../../src/server/encode-reply.ts';
+import { ResultPacker } from '../../src/server/result-packer.ts';
 import { bytesOf, encodeValue, maxValueBytes, textOfValue } from '../../src/values.ts';
 import { assertSame, packed, tryToPack } from './both-forms.ts';
 import { mixedTree, plainTree } from './generated-values.ts';
@@ -48,13 +50,10 @@ export const sameResults: Record<string, () => void | Promise<void>> = {
     assert.equal(outcomes.size, 2);
   },
 
-  async 'plain values are packed, and their JSON form can be restored'() {
+  async 'plain values are packed'() {
     await fc.assert(
       fc.property(batchOf(plainTree), (values) => {
-        for (const value of values.map((each) => ['start', each])) {
-          assert.ok(assertSame({ make: () => value }));
-          assert.equal(unpackToJsonForm(packed(value)), encodeValue(value));
-        }
+        for (const value of values) assert.ok(assertSame({ make: () => ['start', value] }));
       }),
     );
   },
@@ -67,14 +66,30 @@ export const sameResults: Record<string, () => void | Promise<void>> = {
     );
   },
 
+  'a getter that packs another result damages neither'() {
+    const inner = listOf(50, (id) => ({ id, word: `inner ${id}` }));
+    let innerData: Uint8Array | undefined;
+    const withGetter = {
+      get total() {
+        innerData = packed(inner);
+        return 7;
+      },
+    };
+    const data = packed([{ id: 1_000, name: 'first' }, withGetter, 'last']);
+    assert.deepEqual(unpack(data), [{ id: 1_000, name: 'first' }, { total: 7 }, 'last']);
+    assert.deepEqual(innerData && unpack(innerData), inner);
+  },
+
   ...Object.fromEntries(
     Object.entries(largeValues).map(([name, make]) => [
       `the size limit is the same for ${name}`,
       () => {
-        const fitting = padded(make(), maxValueBytes - 8);
-        const data = packed(fitting);
-        assert.ok(textOfValue(unpack(data), 'result') === encodeValue(fitting));
-        assert.ok(!isPacked(padded(make(), maxValueBytes + 1)));
+        const fitting = make();
+        assert.ok(textOfValue(unpack(packed(fitting)), 'result') === encodeValue(fitting));
+        const send = (sizeBytes: number) =>
+          encodeResult(new ResultPacker(), 'list', padded(make(), sizeBytes));
+        send(maxValueBytes);
+        assert.throws(() => send(maxValueBytes + 1), { code: 'message-size' });
       },
     ]),
   ),

@@ -1,4 +1,3 @@
-import { types } from 'node:util';
 import { ResultPacker, usageError } from '@rserpool/rpc-engine';
 import type { CallService, HeldBudget, RunningCall, ServedCall } from '@rserpool/rpc-engine';
 import type { Log } from '@rserpool/pool';
@@ -27,7 +26,7 @@ export class Handlers implements CallService {
   readonly methods: readonly string[];
   readonly hidesSave: boolean;
   readonly migrate: CallService['migrate'];
-  readonly packer = new ResultPacker({ types });
+  readonly packer = new ResultPacker();
   readonly maxStateBytes: number | undefined;
   readonly budget: HeldBudget | undefined;
   readonly hasOwners: boolean;
