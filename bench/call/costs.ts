@@ -132,10 +132,8 @@ function figuresOf(names: readonly Contender[], baselines: readonly Contender[],
 }
 
 function whyCannotRun(name: SystemName): string | undefined {
-  const { daemon, minNodeMajor = 0 } = systems[name];
+  const { daemon } = systems[name];
   const [program] = daemon?.(loopback.server.address) ?? [];
-  if (Number.parseInt(process.versions.node) < minNodeMajor)
-    return `${name} needs Node ${minNodeMajor} or newer, and this is ${process.version}`;
   const isMissing = program !== undefined && spawnSync(program, ['--version']).error !== undefined;
   return isMissing ? `not installed: ${program}` : undefined;
 }

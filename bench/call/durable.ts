@@ -11,7 +11,7 @@ import { freePorts } from '@rserpool/testkit';
 import type { Call } from 'rserpool/rpc';
 import { library } from './library.ts';
 import { loadRival, rivalsFolder } from './rivals.ts';
-import { key } from './shapes.ts';
+import { change, isState, key, states } from './shapes.ts';
 import type { System } from './shapes.ts';
 
 const { Registrar, connect, serve } = library;
@@ -112,21 +112,39 @@ function startIn(cwd: string, [program = '', ...args]: string[], env = {}): () =
 
 interface RestateSdk {
   service(definition: object): unknown;
+  object(definition: object): unknown;
   createEndpointHandler(options: object): () => void;
 }
 interface RestateClients {
-  connect(options: object): { serviceClient(service: object): { place(count: number): Promise<number> } };
+  connect(options: object): {
+    serviceClient(service: object): { place(count: number): Promise<number> };
+    objectClient(object: object, key: string): { change(shape: string): Promise<number> };
+  };
+}
+interface RestateState {
+  get(name: string): Promise<object | null>;
+  set(name: string, value: object): void;
+}
+
+/** A virtual object is Restate's counterpart of a named session. */
+async function changeObject(context: RestateState, shape: keyof typeof states): Promise<number> {
+  const state = (await context.get('state')) ?? new states[shape]();
+  const result = change(shape, state);
+  context.set('state', state);
+  return result;
 }
 
 const restate: System = {
-  minNodeMajor: 22, // its SDK calls Promise.withResolvers, and its server retries a handler that throws
   isRival: true,
   async serve() {
     const sdk = (await loadRival('@restatedev/restate-sdk')) as RestateSdk;
     const [own, ingress, admin, fabric] = await freePorts(4);
     const place = (context: { run: RunStep }, count: number): Promise<number> =>
       order(count, (name, act) => context.run(name, act));
-    const services = [sdk.service({ name: 'orders', handlers: { place } })];
+    const services = [
+      sdk.service({ name: 'orders', handlers: { place } }),
+      sdk.object({ name: 'visitors', handlers: { change: changeObject } }),
+    ];
     createServer(sdk.createEndpointHandler({ services, logger: () => undefined })).listen(own, '127.0.0.1');
     const build = `@restatedev/restate-server-${process.platform}-${process.arch}`;
     const program = join(rivalsFolder, 'node_modules', build, 'bin/restate-server');
@@ -150,9 +168,13 @@ const restate: System = {
   },
   async connect(url) {
     const clients = (await loadRival('@restatedev/restate-sdk-clients')) as RestateClients;
-    const orders = clients.connect({ url }).serviceClient({ name: 'orders' });
+    const ingress = clients.connect({ url });
+    const orders = ingress.serviceClient({ name: 'orders' });
     await whenReady(() => orders.place(1));
-    return async (_shape, _visitor, count) => equal(await orders.place(count), count);
+    return async (shape, visitor, count) =>
+      isState(shape)
+        ? ingress.objectClient({ name: 'visitors' }, `${shape} ${visitor}`).change(shape)
+        : equal(await orders.place(count), count);
   },
 };
 

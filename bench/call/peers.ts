@@ -31,7 +31,7 @@ const moleculer: System = {
 
 const toJson = (value: unknown): Buffer => Buffer.from(JSON.stringify(value));
 const fromJson = (data: Buffer): unknown => JSON.parse(data.toString());
-const method = {
+export const jsonMethod = {
   ...{ path: '/shop/answer', requestStream: false, responseStream: false },
   ...{
     requestSerialize: toJson,
@@ -40,7 +40,7 @@ const method = {
     responseDeserialize: fromJson,
   },
 };
-const definition: ServiceDefinition = { answer: method };
+const definition: ServiceDefinition = { answer: jsonMethod };
 
 const grpc: System = {
   async serve(address) {
@@ -62,7 +62,7 @@ const grpc: System = {
     const shop = new Shop(address, credentials.createInsecure());
     const call = (request: Request): Promise<unknown> =>
       new Promise((resolve, reject) =>
-        shop.makeUnaryRequest(method.path, toJson, fromJson, request, (error, value) =>
+        shop.makeUnaryRequest(jsonMethod.path, toJson, fromJson, request, (error, value) =>
           error === null ? resolve(value) : reject(error),
         ),
       );

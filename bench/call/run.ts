@@ -1,11 +1,11 @@
 // Calls: their CPU time beside other systems, and many sessions.
 //   npm run build && npx tsx bench/call/run.ts [PART...] [--short] [--sessions 1000000]
 // The parts are the comparisons below, and `download`, `upload` and `sessions`.
-// `results` and `cart` show our three transports beside Moleculer and beside themselves in the last release, as `ratioToRelease`.
+// `results`, `inputs` and `cart` show our three transports beside Moleculer and beside themselves in the last release, as `ratioToRelease`.
 // `--only REGEXP` chooses the systems of the comparisons, and `--loads REGEXP` their lines, such as 'tiny, 20'.
 // `--starts N` repeats the rounds of a comparison with new processes, and reports the medians of all of them.
 // `--against-release` compares each of our systems with itself in the last release, which is built from git, instead of with the peers.
-// NATS and Redis need Debian's nats-server and redis-server. Except with --short, `web`, `request` and `steps` install their peers with npm
+// NATS and Redis need Debian's nats-server and redis-server. Except with --short, `named`, `web`, `request` and `steps` install their peers with npm
 // and micromamba.
 import { parseArgs } from 'node:util';
 import { Registrar } from 'rserpool';
@@ -31,7 +31,7 @@ const { values, positionals } = parseArgs({
 const {
   short: isShort,
   sessions = isShort ? 400 : 100_000,
-  only = isShort ? 'tls|token|redis|by hand|beside|handler|steps|recorded|plain' : '',
+  only = isShort ? 'tls|token|redis|by hand|beside|handler|steps|recorded|plain|named|stream' : '',
 } = values;
 const wants = (part: string): boolean => positionals.length === 0 || positionals.includes(part);
 const print = (result: object): void => console.log(JSON.stringify({ bench: 'call', ...result }));
@@ -89,6 +89,7 @@ const comparisons: Record<string, Part> = {
       ...loadsOf('text 500 kB', 1),
     ],
   },
+  inputs: { ...besideRelease, loads: [...loadsOf('input of 2 kB', 20, 1), ...loadsOf('input of 100 kB', 1)] },
   // In processes of its own. In every release, a cart and large answers slow each other down for the rest of a run.
   cart: { ...besideRelease, loads: loadsOf('cart of 50', 20, 1) },
   state: {
@@ -103,6 +104,24 @@ const comparisons: Record<string, Part> = {
     baselines: ['by hand'],
     warmUpFactor: 2,
     loads: [...loadsOf('counter', 50, 1), ...loadsOf('cart of 50', 50, 1)],
+  },
+  named: {
+    ours: ['named'],
+    peers: ['restate', 'redis'],
+    timeFactor: 2,
+    baselines: ['restate'],
+    loads: [...loadsOf('counter', 50, 1), ...loadsOf('cart of 50', 50, 1)],
+  },
+  streams: {
+    ours: ['stream of an object', 'stream with readAhead', 'stream of a session', 'stream of its state'],
+    peers: ['grpc stream', 'moleculer stream'],
+    baselines: ['grpc stream', 'moleculer stream'],
+    usesTwoHosts: true,
+    loads: [
+      { shape: 'rows one by one', atOnce: 1, count: 10 },
+      { shape: 'rows one by one', atOnce: 1, count: 1_000 },
+      { shape: 'pages of 10 kB', atOnce: 1, count: 50 },
+    ],
   },
   web: {
     ours: ['handler'],

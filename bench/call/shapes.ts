@@ -92,9 +92,27 @@ const answers = {
   'text 500 kB': () => text,
 };
 
-/** The name of an answer, of a state that the call changes, or of what the systems of one part do. */
+/** The answer to each is a number. */
+const inputs = {
+  'input of 2 kB': () => products(20),
+  'input of 100 kB': () => products(900),
+};
+
+export function inputOf(shape: Shape): object[] | undefined {
+  return shape in inputs ? inputs[shape as keyof typeof inputs]() : undefined;
+}
+
+/** The name of an answer, of an input, of a state that the call changes, or of what the systems of one part do. */
 export type Shape =
-  keyof typeof answers | keyof typeof states | 'cart of 20' | 'steps' | 'words at once' | 'words one by one';
+  | keyof typeof answers
+  | keyof typeof inputs
+  | keyof typeof states
+  | 'cart of 20'
+  | 'steps'
+  | 'words at once'
+  | 'words one by one'
+  | 'rows one by one'
+  | 'pages of 10 kB';
 
 class Counter {
   count = 0;
@@ -132,9 +150,11 @@ export const isState = (shape: Shape): shape is keyof typeof states => shape in 
 export interface Request {
   readonly shape: Shape;
   readonly state?: object | undefined;
+  readonly input?: readonly object[] | undefined;
 }
 
-export function answer({ shape, state }: Request): unknown {
+export function answer({ shape, state, input }: Request): unknown {
+  if (input !== undefined) return input.length;
   if (!isState(shape)) return answers[shape as keyof typeof answers]();
   change(shape, state);
   return state;
@@ -145,14 +165,14 @@ export function change(shape: keyof typeof states, state: unknown): number {
   return states[shape].prototype.change.call(state);
 }
 
-/** @param count of steps or words */
+/** @param count of steps, words or items */
 export type Call = (shape: Shape, visitor: number, count: number) => Promise<unknown>;
 
 /** The calls of a system without sessions. */
 export function withStateAlong(call: (request: Request) => Promise<unknown>): Call {
   const held = new Map(Object.entries(states).map(([shape, State]) => [shape, new State()]));
   for (const state of held.values()) state.change();
-  return (shape) => call({ shape, state: held.get(shape) });
+  return (shape) => call({ shape, state: held.get(shape), input: inputOf(shape) });
 }
 
 /** A service that gives these answers, and how to call it. */
@@ -161,8 +181,6 @@ export interface System {
   readonly daemon?: (host: string) => readonly string[];
   /** It needs what `installRivals` brings. */
   readonly isRival?: true;
-  /** It is skipped on an older Node. */
-  readonly minNodeMajor?: number;
   /** Ends the processes that `serve` has started. */
   stop?: () => Promise<void>;
   /** @param address of the daemon, or else a free one @returns where clients connect to */

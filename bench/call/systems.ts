@@ -2,12 +2,13 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { Redis } from 'ioredis';
 import type { NetworkOptions } from 'rserpool';
-import type { Pool as PoolOf } from 'rserpool/rpc';
+import type { Pool as PoolOf, Store } from 'rserpool/rpc';
 import { durable } from './durable.ts';
 import { library } from './library.ts';
 import { peers } from './peers.ts';
-import { answer, change, isState, key, largeStates, redisServer, states } from './shapes.ts';
+import { answer, change, inputOf, isState, key, largeStates, redisServer, states } from './shapes.ts';
 import type { Call, Shape, System } from './shapes.ts';
+import { streams } from './streams.ts';
 import { web } from './web.ts';
 
 const { Registrar, connect, preSharedKeyTls, serve } = library;
@@ -61,7 +62,10 @@ function rserpool(network: Network, inPool: (pool: Pool) => Call = inSession): S
       );
       return Promise.resolve<Call>((shape, visitor) => {
         const found = stateful.get(shape);
-        if (found === undefined) return plain.answer({ shape });
+        if (found === undefined) {
+          const input = inputOf(shape);
+          return plain.answer(input === undefined ? { shape } : { shape, input });
+        }
         return (found.calls[visitor] ??= inPool(found.pool))(shape, visitor, 1);
       });
     },
@@ -112,6 +116,38 @@ const withRedis = (network: Network): System => ({
   },
 });
 
+const compareAndSet = `
+  if (redis.call('HGET', KEYS[1], 'tag') or '') ~= ARGV[1] then return 0 end
+  redis.call('HSET', KEYS[1], 'tag', ARGV[2], 'value', ARGV[3])
+  return 1`;
+
+/** Named sessions, with the manual's store for Redis. */
+const named: System = {
+  daemon: redisServer,
+  serve: async (address) => `${await servePools({}, tcp)} ${address}`,
+  connect(addresses) {
+    const [registrar = '', database] = addresses.split(' ');
+    const redis = new Redis(`redis://${database}`);
+    const store: Store = {
+      async get(name) {
+        const [tag, value] = await redis.hmget(name, 'tag', 'value');
+        return typeof tag === 'string' && typeof value === 'string' ? { tag, value } : undefined;
+      },
+      set: async (name, { tag, value }, expectedTag) =>
+        (await redis.eval(compareAndSet, 1, name, expectedTag, tag, value)) === 1,
+    };
+    const poolOf = (name: string) =>
+      connect<new () => Changing>(name, { registrars: [registrar], store, ...tcp });
+    const pools = new Map(Object.keys(states).map((name) => [name, poolOf(name)]));
+    return Promise.resolve<Call>(async (shape, visitor) =>
+      pools
+        .get(shape)
+        ?.session({ id: `visitor ${visitor}` })
+        .change({ shape, visitor }),
+    );
+  },
+};
+
 /** The least that a token can cost: a call without a state, whose handler opens and seals JSON, and checks no value. */
 const sealing = {
   change({ shape, token }: { shape: Shape; token?: string | undefined }): { result: number; token: string } {
@@ -155,8 +191,10 @@ const all = {
   token: withPools(states, fromToken),
   'by hand': byHand,
   redis: withRedis(tcp),
+  named,
   ...peers,
   ...durable,
+  ...streams,
   ...web,
 };
 export type SystemName = keyof typeof all;

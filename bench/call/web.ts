@@ -68,7 +68,6 @@ const ours = (wrap: (route: Route) => Route): System => ({
 });
 
 const ironSession: System = {
-  minNodeMajor: 22,
   isRival: true,
   async serve() {
     const { getIronSession } = (await loadRival('iron-session')) as {
@@ -97,7 +96,6 @@ const throughRequest: CartListener = (cart, request, response) => {
 };
 
 const expressSession = (listener: CartListener): System => ({
-  minNodeMajor: 22, // for connect-redis
   isRival: true,
   daemon: redisServer,
   async serve(address) {
