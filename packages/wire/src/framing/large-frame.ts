@@ -6,6 +6,15 @@ const minArrivedBytes = 8 * 1024;
 /** A message may get this much more memory than twice what has arrived of it. So one of 64 KiB gets its memory with its first TLS record. */
 const maxAdvanceBytes = 64 * 1024;
 
+/** Node's; browsers have none. */
+const { Buffer } = globalThis as { readonly Buffer?: { allocUnsafeSlow(sizeBytes: number): Uint8Array } };
+
+/** Memory of its own that is not cleared first. Nobody sees its old content, since a frame is only delivered once it is filled. */
+export function uninitialisedBytes(sizeBytes: number): Uint8Array {
+  const memory = Buffer?.allocUnsafeSlow(sizeBytes).buffer;
+  return memory?.byteLength === sizeBytes ? new Uint8Array(memory) : new Uint8Array(sizeBytes);
+}
+
 /** A DATA frame whose message is gathered in its final memory, so that the bytes that are still to come are copied only once. */
 export class LargeFrame {
   readonly frame: DataFrame;
