@@ -8,7 +8,6 @@ import type { Answer, CallHead, CallStatus, Departure, Received, StepStatus } fr
 import { ItemChecksum, checksumAlgorithmOf } from '../item-checksum.ts';
 import type { ChecksumAlgorithm } from '../item-checksum.ts';
 import { needsDeparture } from '../stopping.ts';
-import type { EncodedValue } from '../values.ts';
 import { CallLosses } from './call-losses.ts';
 import type {
   CallHandle,
@@ -386,7 +385,8 @@ export class PendingCall implements CallHandle {
   }
 
   /** Adds to an upload, or ends it. */
-  addPart(part: IteratorResult<EncodedValue, unknown>): void {
+  /** @throws TransportError if the part cannot be serialised */
+  addPart(part: IteratorResult<unknown, unknown>): void {
     if (this.#isCancelled) return;
     this.#upload?.add(part);
     this.#sendParts();
@@ -674,8 +674,8 @@ export class PendingCall implements CallHandle {
 
   #sendParts(): void {
     while (this.#upload?.hasNext === true && this.#link?.hasRoomFor(this) === true) {
-      const { type, value } = this.#upload.next();
-      this.#link.send({ type, id: this.id }, value);
+      const { type, value, onReleased } = this.#upload.next();
+      this.#link.send({ type, id: this.id }, value, undefined, onReleased);
     }
   }
 }

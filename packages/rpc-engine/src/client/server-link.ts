@@ -248,10 +248,15 @@ export class ServerLink implements AssociationHandler {
     return false;
   }
 
-  send(request: CallRequest, value?: EncodedValue, cookie?: Uint8Array): void {
+  send(
+    request: CallRequest,
+    value?: EncodedValue,
+    cookie?: Uint8Array,
+    onReleased?: Message['onReleased'],
+  ): void {
     if (request.type === 'cancel') this.#recordCancel(request.id, request.timedOut === true);
     const hasRoom = travelsAsBulk(request, value)
-      ? sendBulk(this.#association, request, value, cookie)
+      ? sendBulk(this.#association, request, value, cookie, onReleased)
       : this.#association.send(shortMessage(request, value, cookie) ?? callMessage(request, value, cookie));
     if (!hasRoom) this.#isCongested = true;
   }

@@ -7,11 +7,10 @@ import { callMessage, sealMethod } from '../call-messages.ts';
 import type { CallHead, CallReply, CancelRequest, Hello, Received } from '../call-messages.ts';
 import { isHolderMethod } from '../named/named-protocol.ts';
 import { shortMessage } from '../short-heads.ts';
-import { encodeValue } from '../values.ts';
+import { ChunkBuffers } from '../chunk-buffers.ts';
 import type { EncodedValue } from '../values.ts';
 import type { CallScheduler, ScheduledCall } from './call-scheduler.ts';
 import { CallerClock } from './caller-clock.ts';
-import { ItemBuffers } from './item-buffers.ts';
 import type { Journal } from './journal.ts';
 import type { CallMeter, CallServerOptions } from './server-options.ts';
 
@@ -52,7 +51,7 @@ export class ClientLink {
   /** Only these members are kept, since a peer can add others of any size. */
   readonly hello: Pick<Hello, 'session' | 'workingMs' | 'joins' | 'needsState'>;
   /** Gets back the large items that have been sent. */
-  readonly #itemBuffers = new ItemBuffers();
+  readonly #itemBuffers = new ChunkBuffers();
   /** Set by the first call. */
   #clock: CallerClock | undefined;
   /** Those without an answer, by their number. */
@@ -94,7 +93,7 @@ export class ClientLink {
 
   /** Encodes an item of a stream, which must be sent at most once, and must not be kept: its memory may be used again. */
   encodeItem(value: unknown): EncodedValue {
-    return this.#itemBuffers.copyOf(value) ?? encodeValue(value, 'item');
+    return this.#itemBuffers.encode(value, 'item');
   }
 
   send(reply: CallReply, value?: EncodedValue, cookie?: Uint8Array): void {

@@ -1,6 +1,5 @@
 import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
-import { encodeValue } from '@rserpool/rpc-engine';
 import type { PendingCall } from '@rserpool/rpc-engine';
 import { TransportError } from '@rserpool/pool-engine';
 import { isStream } from '../calls/hooks.ts';
@@ -52,8 +51,7 @@ export class Upload {
     this.#isReading = true;
     this.#parts ??= this.#source[Symbol.asyncIterator]();
     while (call.wantsPart) {
-      const part = await this.#parts.next();
-      call.addPart(part.done === true ? part : { value: encodeValue(part.value, 'part') });
+      call.addPart(await this.#parts.next());
       onPart();
     }
     this.#isReading = false;
