@@ -9,6 +9,9 @@ const minSlicedLength = 'Bun' in globalThis ? 2 : 13;
 const maxSharedLength = 10;
 /** The short strings that were read last, by their hash. The size is a power of two. */
 const sharedStrings = Array.from({ length: 4_096 }, () => '');
+/** The units of each, and how many it has. V8 is slow at reading strings that have many internal forms, as these do. */
+const slotUnits = maxSharedLength + 1;
+const sharedUnits = new Uint16Array(sharedStrings.length * slotUnits);
 const beyondLatin1 = /[^\0-\xff]/;
 /** The arguments of `String.fromCharCode` for each length up to 64. A decoder is faster for longer strings. */
 const unitsByLength = Array.from({ length: 65 }, (_, length) => Array.from({ length }, () => 0));
@@ -38,9 +41,15 @@ export class StringReader {
     let hash = 0;
     for (let at = start; at < end; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
     const slot = (hash ^ (hash >>> 16)) & (sharedStrings.length - 1);
-    const known = sharedStrings[slot] ?? '';
-    if (known.length === length && standsAt(known, text, start)) return known;
-    return (sharedStrings[slot] = this.#copy(start, end));
+    const first = slot * slotUnits;
+    let differences = (sharedUnits[first] ?? 0) ^ length;
+    sharedUnits[first] = length;
+    for (let index = 1; index <= length; index++) {
+      const unit = text.charCodeAt(start + index - 1);
+      differences |= (sharedUnits[first + index] ?? 0) ^ unit;
+      sharedUnits[first + index] = unit;
+    }
+    return differences === 0 ? (sharedStrings[slot] ?? '') : (sharedStrings[slot] = this.#copy(start, end));
   }
 
   #copy(start: number, end: number): string {
@@ -57,12 +66,6 @@ function narrowestCopyOfPart(text: string, start: number, end: number): string {
   }
   const part = text.substring(start, end);
   return beyondLatin1.test(part) ? copyOfPart(text, start, end) : decodeUtf8(borrowUtf8(part));
-}
-
-function standsAt(part: string, text: string, start: number): boolean {
-  for (let at = 0; at < part.length; at++)
-    if (part.charCodeAt(at) !== text.charCodeAt(start + at)) return false;
-  return true;
 }
 
 /** Like `text.substring(start, end)`, but with memory of its own. */
