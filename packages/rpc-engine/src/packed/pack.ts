@@ -53,6 +53,8 @@ export function pack(value: object): Packed | undefined {
 /** Its methods get `pathBytes`, an upper bound for the path that a note for the value would have in the JSON form. */
 class Packer {
   readonly #view: DataView;
+  /** The same memory. It ignores writes beyond its end, so `pack` checks the size. */
+  readonly #bytes: Uint8Array;
   /** The objects that contain no other object. Any object that occurs twice repeats one of these, and a cycle exceeds the depth. */
   readonly #leaves = new Set<object>();
   readonly #shapes = new ShapeTree();
@@ -67,6 +69,7 @@ class Packer {
 
   constructor(view: DataView) {
     this.#view = view;
+    this.#bytes = new Uint8Array(view.buffer);
   }
 
   pack(value: object): Packed | undefined {
@@ -83,7 +86,7 @@ class Packer {
     if (utf8.length > text.length) this.#gain += text.length * gainOf.unitOfNonAsciiText;
     this.#view.setUint32(0, structureBytes, true);
     const data = allocate(structureBytes + utf8.length);
-    data.set(new Uint8Array(this.#view.buffer, 0, structureBytes));
+    data.set(this.#bytes.subarray(0, structureBytes));
     data.set(utf8, structureBytes);
     return { data, isWorthwhile: this.#gain > 0 };
   }
@@ -136,14 +139,14 @@ class Packer {
   #object(value: object, pathBytes: number): void {
     const leavesBefore = this.#leaves.size;
     if (++this.#depth > format.maxPackedDepth || this.#jsonBytes > maxValueBytes) throw notPackable;
-    const prototype: unknown = Object.getPrototypeOf(value);
-    if (Array.isArray(value)) {
-      if (prototype !== Array.prototype) throw notPackable;
-      this.#array(value, pathBytes);
-    } else if (prototype === Object.prototype) this.#record(value, pathBytes);
-    else if (prototype === globalThis.Date.prototype) this.#date(value as Date, pathBytes);
-    else if (prototype === null) this.#bareRecord(value, pathBytes);
-    else throw notPackable;
+    if (Array.isArray(value)) this.#array(value, pathBytes);
+    else {
+      const prototype: unknown = Object.getPrototypeOf(value);
+      if (prototype === Object.prototype) this.#record(value, pathBytes);
+      else if (prototype === globalThis.Date.prototype) this.#date(value as Date, pathBytes);
+      else if (prototype === null) this.#bareRecord(value, pathBytes);
+      else throw notPackable;
+    }
     const isLeaf = this.#leaves.size === leavesBefore;
     if (isLeaf && this.#leaves.add(value).size === leavesBefore) throw notPackable;
     this.#depth--;
@@ -159,8 +162,8 @@ class Packer {
 
   #array(items: readonly unknown[], pathBytes: number): void {
     const { length } = items;
-    if (length > maxValueBytes || 'toJSON' in items || addedPropertyOf(items) !== undefined)
-      throw notPackable;
+    if (items.constructor !== Array || 'toJSON' in items) throw notPackable;
+    if (length > maxValueBytes || addedPropertyOf(items) !== undefined) throw notPackable;
     this.#byte(format.arrayTag);
     this.#count(length);
     this.#gain += length * gainOf.item;
@@ -227,7 +230,7 @@ class Packer {
   }
 
   #byte(byte: number): void {
-    this.#view.setUint8(this.#at++, byte);
+    this.#bytes[this.#at++] = byte;
   }
 
   /** In LEB128. */
