@@ -1,71 +1,61 @@
-// Our side of the benchmark.
-const data = Buffer.alloc(100, 'x');
-const state = Buffer.alloc(32);
-const cookies = { keys: new Map([[1, Buffer.alloc(32, 'key')]]), sealingKeyId: 1 };
+// Our side of the benchmark, with the defaults of everything that a row does not name.
+import { join } from 'node:path';
 
-const optionsOf = ({ mode }) => ({ timeoutMs: 60_000, commits: mode.startsWith('commit') });
-
-/** Replies after the last message, so that every mode has delivered its states before the client closes. */
-async function serveUpload(session, { mode, count }) {
-  const batch = [];
-  let processed = 0;
-  for await (const message of session) {
-    state.writeUInt32BE(++processed);
-    if (mode === 'state') session.saveState(state);
-    else if (mode === 'commit, no state') await session.commit(message);
-    else if (mode === 'commit') await session.commit(message, { state });
-    else if (mode === 'commit 100' && batch.push(message) === 100)
-      await session.commit(batch.splice(0), { state });
-    if (processed === count) await session.send('done');
-  }
+function networkOf({ system, keys }, identity) {
+  return system === 'tls' ? { credential: join(keys, identity) } : { transport: system };
 }
 
-async function serveRequests(session, { mode }) {
-  let processed = 0;
-  for await (const message of session) {
-    state.writeUInt32BE(++processed);
-    if (mode === 'commit') await session.commit(message, { state, reply: data });
-    else {
-      session.saveState(state);
-      await session.send(data);
+function serverOf({ load, stateBytes, batchSize, commits }) {
+  const state = stateBytes === 0 ? undefined : Buffer.alloc(stateBytes);
+  return async (session) => {
+    const batch = [];
+    let processed = 0;
+    for await (const message of session) {
+      state?.writeUInt32BE(++processed);
+      const reply = load === 'requests' ? message.data : undefined;
+      if (!commits) {
+        session.saveState(state);
+        await session.send(reply);
+      } else if (batchSize === 1) await session.commit(message, { state, reply });
+      else if (batch.push(message) === batchSize) await session.commit(batch.splice(0), { state });
     }
-  }
+  };
 }
 
 /** @returns the registrar's address */
 export async function listen(settings) {
-  const { library, host, system: transport, load } = settings;
+  const { library, host, system, work } = settings;
   const { PoolElement, Registrar, silent } = await import(library);
   const { asapAddress } = await Registrar.start({
+    ...networkOf(settings, 'registrar'),
     asap: `${host}:0`,
     enrp: `${host}:0`,
-    transport,
     log: silent,
   });
   await PoolElement.register({
-    ...optionsOf(settings),
+    ...networkOf(settings, 'server'),
+    ...(system !== 'tls' && { key: 'ab'.repeat(32) }), // a credential has its own
     registrars: [asapAddress],
-    transport,
     pool: 'bench',
-    cookies,
-    serve: (session) => (load === 'requests' ? serveRequests : serveUpload)(session, settings),
+    commits: work.commits,
+    serve: serverOf(work),
   });
   return asapAddress;
 }
 
 /** @returns a function that runs one session, and returns how many states have arrived */
 export async function clientOf(settings) {
-  const { library, address, system: transport, load, count } = settings;
-  const { PoolUser } = await import(library);
-  const user = new PoolUser({ registrars: [address], transport });
+  const { load, messages, messageBytes, commits } = settings.work;
+  const { PoolUser } = await import(settings.library);
+  const user = new PoolUser({ ...networkOf(settings, 'client'), registrars: [settings.address] });
+  const data = Buffer.alloc(messageBytes, 'x');
   return async () => {
-    const session = await user.openSession('bench', optionsOf(settings));
+    const session = await user.openSession('bench', { commits });
     let states = 0;
     session.on('cookie', () => states++);
     session.on('disconnect', () => session.abort()); // a failover would spoil the measurement
-    for (let sent = 0; sent < count; sent++)
+    for (let sent = 0; sent < messages; sent++)
       await (load === 'requests' ? session.request(data) : session.send(data));
-    if (load === 'upload') await session[Symbol.asyncIterator]().next();
     await session.close();
     return states;
   };
