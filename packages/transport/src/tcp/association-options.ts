@@ -19,6 +19,8 @@ export interface TcpAssociationOptions {
   readonly role: ConnectingRole | AcceptingRole;
 }
 
+export type TcpAssociationSettings = Omit<TcpAssociationOptions, 'role'>;
+
 export interface ConnectingRole {
   readonly remote: MessageTransport;
   readonly handler: AssociationHandler;
@@ -30,7 +32,7 @@ export interface AcceptingRole {
 }
 
 /** Tells the peer the options that concern it. */
-export function helloOf({ limits, timing }: TcpAssociationOptions, repeatsHandshake: boolean): Uint8Array {
+export function helloOf({ limits, timing }: TcpAssociationSettings, repeatsHandshake: boolean): Uint8Array {
   const [{ maxMessageBytes }, { heartbeatTimeoutMs }] = [limits, timing];
   const hello = { type: 'hello', maxMessageBytes, heartbeatTimeoutMs, readsWhilePaused: true } as const;
   return encodeControlFrame(repeatsHandshake ? { ...hello, repeatsHandshake } : hello);
@@ -38,7 +40,7 @@ export function helloOf({ limits, timing }: TcpAssociationOptions, repeatsHandsh
 
 /** The times for heartbeats, from this side's options and the peer's hello. */
 export function heartbeatTimesOf(
-  { timing }: TcpAssociationOptions,
+  { timing }: TcpAssociationSettings,
   hello: HelloFrame,
 ): Record<'intervalMs' | 'timeoutMs' | 'peerTimeoutMs', number> {
   return {

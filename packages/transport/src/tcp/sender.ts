@@ -56,6 +56,11 @@ export class Sender {
     });
   }
 
+  /** Writes this side's hello at once. A waiting heartbeat shares the write, so that the peer can answer it together with its first message. */
+  greet(hello: Uint8Array): void {
+    this.#write([Buffer.concat([hello, ...this.#heartbeatFrames()])]);
+  }
+
   /** Starts sending, after the peer's hello (`framed`), or because the peer uses ASAP without framing (`bare`). */
   open(mode: 'framed' | 'bare', maxMessageBytes: number): void {
     this.#mode = mode;

@@ -8,6 +8,9 @@ const { buffer: memory } = buffer;
 /** Bun and Deno have other sockets behind the same API. */
 const isNode = !('bun' in process.versions || 'deno' in process.versions);
 
+/** The private fields of a socket, which are the same for all. */
+let keys: Record<'bufferKey' | 'callbackKey', symbol | undefined> | undefined;
+
 interface Internals {
   readonly _handle?: { useUserBuffer?(buffer: Uint8Array): void } | null;
 }
@@ -25,9 +28,8 @@ export function shareReads(
   decoder: Pick<FrameDecoder, 'keep'>,
   onChunk: (chunk: Uint8Array) => void,
 ): void {
-  const keys = Object.getOwnPropertySymbols(socket);
-  const bufferKey = keys.find(({ description }) => description === 'kBuffer');
-  const callbackKey = keys.find(({ description }) => description === 'kBufferCb');
+  keys ??= { bufferKey: keyOf(socket, 'kBuffer'), callbackKey: keyOf(socket, 'kBufferCb') };
+  const { bufferKey, callbackKey } = keys;
   const handle = (socket as Internals)._handle;
   if (!isNode || bufferKey === undefined || callbackKey === undefined || handle?.useUserBuffer === undefined)
     return;
@@ -42,4 +44,8 @@ export function shareReads(
     return !socket.isPaused();
   });
   handle.useUserBuffer(buffer);
+}
+
+function keyOf(socket: Socket, name: string): symbol | undefined {
+  return Object.getOwnPropertySymbols(socket).find(({ description }) => description === name);
 }

@@ -4,7 +4,8 @@ import type { Association, AssociationHandler, DownReason, Message } from '@rser
 import { queueMicrotask } from '@rserpool/runtime';
 import { encodeControlFrame, FrameDecoder, printable } from '@rserpool/wire';
 import type { DataFrame, DecodedFrame, HelloFrame, MalformedFrame, MessageTransport } from '@rserpool/wire';
-import { heartbeatTimesOf, helloOf, type TcpAssociationOptions } from './association-options.ts';
+import { heartbeatTimesOf, helloOf } from './association-options.ts';
+import type { AcceptingRole, TcpAssociationOptions, TcpAssociationSettings } from './association-options.ts';
 import { Heartbeat, maxControlFrameBytes } from './heartbeat.ts';
 import { HeldFrames } from './held-frames.ts';
 import { PhaseTimeout } from './phase-timeout.ts';
@@ -37,7 +38,9 @@ export class TcpAssociation implements Association {
   /** Only with TLS. */
   handshakes: RepeatedHandshake | undefined;
   peerExpiresAtMs: number | undefined;
-  readonly #options: TcpAssociationOptions;
+  readonly #options: TcpAssociationSettings;
+  /** Undefined on the connecting side. */
+  readonly #accepting: AcceptingRole | undefined;
   readonly #socket: Socket;
   readonly #decoder: FrameDecoder;
   readonly #heartbeat: Heartbeat;
@@ -66,9 +69,10 @@ export class TcpAssociation implements Association {
   #owesWritable = false;
   readonly #timeout = new PhaseTimeout((text) => this.fail('lost', text));
 
-  constructor(options: TcpAssociationOptions) {
-    const { socket, limits, timing, role } = options;
+  constructor({ role, ...options }: TcpAssociationOptions) {
+    const { socket, limits, timing } = options;
     this.#options = options;
+    this.#accepting = 'accept' in role ? role : undefined;
     this.#socket = socket;
     this.#handler = 'handler' in role ? role.handler : undefined;
     this.#remoteTransport =
@@ -318,13 +322,16 @@ export class TcpAssociation implements Association {
 
   /** @param hello undefined if the peer uses ASAP without framing */
   #opened(hello: HelloFrame | undefined): void {
-    const { limits, timing, role } = this.#options;
+    const { limits, timing } = this.#options;
+    const accepting = this.#accepting;
     this.#timeout.stop();
     this.#phase = 'up';
     this.#bare = hello === undefined;
-    if ('accept' in role) {
+    if (hello === undefined) this.#socket.setKeepAlive(true, timing.heartbeatIntervalMs);
+    else this.#startHeartbeat(hello); // before this side's hello, which takes the first heartbeat along
+    if (accepting !== undefined) {
       if (!this.#bare) this.#sayHello();
-      this.#guarded(() => (this.#handler = role.accept(this)));
+      this.#guarded(() => (this.#handler = accepting.accept(this)));
     } else if (this.#acceptsMessages) {
       this.#notify((handler) => handler.onUp());
     }
@@ -333,8 +340,6 @@ export class TcpAssociation implements Association {
     if (!this.#acceptsMessages) this.#startClosing();
     // Without framing, the stream must hold back the end of the connection until its last messages are read.
     if (!this.#bare) shareReads(this.#socket, this.#decoder, (chunk) => this.#receive(chunk));
-    if (hello === undefined) this.#socket.setKeepAlive(true, timing.heartbeatIntervalMs);
-    else this.#startHeartbeat(hello);
     this.handshakes?.open(hello?.repeatsHandshake === true);
   }
 
@@ -344,7 +349,7 @@ export class TcpAssociation implements Association {
       // A side that waits for an acknowledgement which it cannot read must not wait for ever.
       isReading: () => !this.#waitsForTurn && (!this.#isFull || this.#owesWritable),
       // A full side cannot answer the peer's heartbeats.
-      maySkip: () => 'accept' in this.#options.role && !this.#isFull,
+      maySkip: () => this.#accepting !== undefined && !this.#isFull,
       sendHeartbeat: (token) => {
         this.#sender.heartbeat(token);
         if (this.#isFull) this.#readOn(); // other associations may have given back some of the budget
@@ -413,13 +418,13 @@ export class TcpAssociation implements Association {
   #refuse({ code, text }: MalformedFrame): void {
     if (this.#phase === 'opening') {
       if (code === 'http') this.#socket.write(httpRefusal);
-      if (code === 'version' && 'accept' in this.#options.role) this.#sayHello(); // to tell the peer our version
+      if (code === 'version' && this.#accepting !== undefined) this.#sayHello(); // to tell the peer our version
     }
     this.fail('aborted', text);
   }
 
   #sayHello(): void {
-    this.#socket.write(helloOf(this.#options, this.handshakes?.isOffered === true));
+    this.#sender.greet(helloOf(this.#options, this.handshakes?.isOffered === true));
   }
 
   /** Sends ABORT only if no data waits before it. So the peer may see 'lost' instead of 'aborted'. */
@@ -446,7 +451,10 @@ export class TcpAssociation implements Association {
         for (let last; (last = this.#lastMessages.pop()) !== undefined;) this.#handler?.onMessage(last);
       } finally {
         this.#acceptsMessages = false;
-        this.#handler?.onDown(reason, this.#sender.unacknowledged.undelivered());
+        // V8 frees a socket only in a full collection, and until then would copy all that the handler leads to.
+        const handler = this.#handler;
+        this.#handler = undefined;
+        handler?.onDown(reason, this.#sender.unacknowledged.undelivered());
       }
     };
     if (this.diagnosis === undefined) queueMicrotask(report);
