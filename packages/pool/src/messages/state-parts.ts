@@ -1,4 +1,5 @@
 // A state in parts, on both sides of a session (docs/reference/states.md).
+import { types } from 'node:util';
 import { maxCookieBytes } from '@rserpool/pool-engine';
 import type {
   Message,
@@ -34,7 +35,7 @@ const partNames = ['private', 'immutable', 'public'];
 
 /** Also those of another realm, as under Jest. */
 export function isBytes(value: unknown): value is Uint8Array {
-  return ArrayBuffer.isView(value) && Reflect.get(value, Symbol.toStringTag) === 'Uint8Array';
+  return types.isUint8Array(value);
 }
 
 /** A misspelt part would be lost at the next failover. @throws RSerPoolError invalid-argument */

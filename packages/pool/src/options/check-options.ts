@@ -60,7 +60,8 @@ export function checkOptions<Options extends object>(
   if (!isRecord(options)) throw wrongArgument(owner, 'an object', options);
   plainObject(options, owner);
   const given: Record<string, unknown> = {};
-  for (const [name, value] of Object.entries(options)) {
+  for (const name of Object.keys(options)) {
+    const value = options[name]; // `Object.entries` takes several times as long
     if (value === undefined) continue;
     const check = Object.hasOwn(checks, name) ? checks[name as keyof Options] : undefined;
     if (check === undefined) rejectUnknownOption(owner, name, Object.keys(checks));

@@ -86,7 +86,7 @@ const readCountBytes = 12;
 export function causeOfNotice(notice: SessionNotice): ErrorCause {
   if (notice.type === 'terms' || notice.type === 'refusal' || notice.type === 'hold')
     return causeOfAdmissionNotice(notice);
-  const writer = new ByteWriter();
+  const writer = new ByteWriter(64);
   if (notice.type === 'hello' || notice.type === 'welcome') {
     writer.u32(greetingFlags(notice));
     writer.u32(notice.elementId);

@@ -1,3 +1,5 @@
+import { ownCopy } from './transient-copy.ts';
+
 const scratch = new DataView(new ArrayBuffer(8));
 const noBytes = new Uint8Array(0);
 
@@ -59,7 +61,7 @@ export class ByteReader {
   /** A copy of the next bytes, so that a decoded message does not keep a receive buffer alive. */
   bytes(lengthBytes: number): Uint8Array {
     const at = this.#take(lengthBytes);
-    return at < 0 || lengthBytes === 0 ? noBytes : new Uint8Array(this.data.subarray(at, at + lengthBytes));
+    return at < 0 || lengthBytes === 0 ? noBytes : ownCopy(this.data, at, at + lengthBytes);
   }
 
   /** The next bytes as a string with one character (U+0000 to U+00FF) per byte. */

@@ -1,5 +1,5 @@
 import { WireEncodeError } from '../wire-error.ts';
-import { transientCopy } from './transient-copy.ts';
+import { ownCopy, transientCopy } from './transient-copy.ts';
 
 const scratch = new DataView(new ArrayBuffer(8));
 
@@ -86,7 +86,7 @@ export class ByteWriter {
 
   /** A copy of everything written. */
   finish(): Uint8Array<ArrayBuffer> {
-    return this.#buffer.slice(0, this.#position);
+    return ownCopy(this.#buffer, 0, this.#position);
   }
 
   /** A copy of everything written from a position on. */

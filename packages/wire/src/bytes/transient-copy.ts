@@ -1,11 +1,11 @@
 /** Medium-sized copies share blocks of this size. */
 export const slabBytes = 8 * 1024;
 /** Up to this size V8 stores an array's bytes in the array object, which costs less than a part of a slab. */
-export const ownBytes = 64;
+const ownBytes = 64;
 /** Larger copies would waste the rest of a slab. */
-export const sharedBytes = 1024;
+const sharedBytes = 1024;
 
-let slab = new Uint8Array(slabBytes);
+let slab = new ArrayBuffer(slabBytes);
 let slabAt = 0;
 
 /**
@@ -15,20 +15,26 @@ let slabAt = 0;
  */
 export function transientCopy(source: Uint8Array, start: number, end: number): Uint8Array {
   const sizeBytes = end - start;
-  if (sizeBytes <= ownBytes) return ownCopy(source, start, sizeBytes);
-  if (sizeBytes > sharedBytes) return new Uint8Array(source.subarray(start, end));
+  if (!isMediumSize(sizeBytes)) return ownCopy(source, start, end);
   if (slabAt + sizeBytes > slabBytes) {
-    slab = new Uint8Array(slabBytes);
+    slab = new ArrayBuffer(slabBytes);
     slabAt = 0;
   }
-  const copy = new Uint8Array(slab.buffer, slabAt, sizeBytes);
+  const copy = new Uint8Array(slab, slabAt, sizeBytes);
   copy.set(source.subarray(start, end));
   slabAt += sizeBytes;
   return copy;
 }
 
-/** A copy of a few bytes. It copies byte by byte, which is the fastest way for so few. */
-export function ownCopy(source: Uint8Array, start: number, sizeBytes: number): Uint8Array {
+/** Whether a copy of this size gains from a slab. */
+export function isMediumSize(sizeBytes: number): boolean {
+  return sizeBytes > ownBytes && sizeBytes <= sharedBytes;
+}
+
+/** A copy with memory of its own. A few bytes are copied one by one, since `subarray` would make V8 allocate a buffer for a small source. */
+export function ownCopy(source: Uint8Array, start: number, end: number): Uint8Array<ArrayBuffer> {
+  const sizeBytes = end - start;
+  if (sizeBytes > ownBytes) return new Uint8Array(source.subarray(start, end));
   const copy = new Uint8Array(sizeBytes);
   for (let index = 0; index < sizeBytes; index++) copy[index] = source[start + index] ?? 0;
   return copy;
