@@ -133,14 +133,14 @@ export async function waitFor<T>(host: Host, promise: Promise<T>, wait: Wait): P
         else giveUp();
       });
     });
-  const explainTimer = host.setTimer(explainAfterMs, explain);
+  const explainTimer = explainAfterMs === Infinity ? undefined : host.setTimer(explainAfterMs, explain);
   let timeoutTimer = giveUpAfter(timeoutMs);
   const unsubscribe = onAbort(signal, () => fail(abortedError(what, signal)));
   try {
     return await Promise.race([promise, givenUp.promise]);
   } finally {
     isWaiting = false;
-    explainTimer.cancel();
+    explainTimer?.cancel();
     timeoutTimer.cancel();
     unsubscribe();
   }
@@ -162,13 +162,13 @@ export async function spread<Item>(
   }
 }
 
-/** Waits for a promise that never rejects. The timer does not keep the process alive. */
-export function waitAtMost(promise: Promise<unknown>, timeoutMs: number): Promise<void> {
+/** Waits for a promise that never rejects. The timer does not keep the process alive. @returns whether it has resolved in time */
+export function waitAtMost(promise: Promise<unknown>, timeoutMs: number): Promise<boolean> {
   return new Promise((resolve) => {
-    const timer = setTimeout(resolve, Math.min(timeoutMs, 2 ** 31 - 1)).unref();
+    const timer = setTimeout(() => resolve(false), Math.min(timeoutMs, 2 ** 31 - 1)).unref();
     void promise.then(() => {
       clearTimeout(timer);
-      resolve();
+      resolve(true);
     });
   });
 }

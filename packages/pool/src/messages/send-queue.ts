@@ -1,4 +1,5 @@
 import type { Message, SendResult } from '@rserpool/pool-engine';
+import { lazy } from '../lazy.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 
 interface Waiting {
@@ -17,7 +18,7 @@ export class SendQueue {
   #waiting: Waiting[] = [];
   /** Sends that `handOver` has passed to a closing engine. They settle at the end. */
   readonly #handedOver: Waiting[] = [];
-  #end: RSerPoolError | undefined;
+  #end: (() => RSerPoolError) | undefined;
 
   /** @param onEndReported is called whenever a send rejects with the error of `end` */
   constructor(trySend: (message: Message) => SendResult, onEndReported?: () => void) {
@@ -33,7 +34,7 @@ export class SendQueue {
   send(message: Message): Promise<void> {
     if (this.#end !== undefined) {
       this.#onEndReported?.();
-      return Promise.reject(this.#end);
+      return Promise.reject(this.#end());
     }
     const waitFor = (left: Message | undefined): Promise<void> =>
       new Promise((resolve, reject) =>
@@ -92,21 +93,19 @@ export class SendQueue {
    * Nothing more can be sent. Sends that the engine had refused fail, unless they were handed over and delivered. After a
    * server's `fail`, so do those that wait for room with an undelivered message.
    */
-  end(
-    error: RSerPoolError = new RSerPoolError(
-      ErrorCode.closed,
-      'the session is over, so no more messages can be sent on it',
-    ),
-    undelivered: readonly Message[] = [],
-  ): void {
-    this.#end = error;
+  end(error?: RSerPoolError, undelivered: readonly Message[] = []): void {
+    this.#end = lazy(() => error ?? sessionOver());
     const failed = new Set([...undelivered, ...this.#waiting.map(({ message }) => message)]);
     for (const waiting of [...this.#handedOver.splice(0), ...this.#waiting.splice(0)]) {
-      const message = error.failure === undefined ? waiting.message : waiting.original;
+      const message = error?.failure === undefined ? waiting.message : waiting.original;
       const hasFailed = message !== undefined && failed.has(message);
       if (hasFailed) this.#onEndReported?.();
-      if (hasFailed) waiting.reject(error);
+      if (hasFailed) waiting.reject(this.#end());
       else waiting.resolve();
     }
   }
+}
+
+function sessionOver(): RSerPoolError {
+  return new RSerPoolError(ErrorCode.closed, 'the session is over, so no more messages can be sent on it');
 }

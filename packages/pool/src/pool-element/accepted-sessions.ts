@@ -62,7 +62,9 @@ export class AcceptedSessions {
     this.open.add(session);
     this.#connected.add(session);
     void session.down.then(() => places.giveBack(address));
-    session.hooks.onEnd = () => this.open.delete(session);
+    // V8 puts a function that is assigned straight to a property into old space, where it keeps its session until a full collection.
+    const onEnd = (): boolean => this.open.delete(session);
+    session.hooks.onEnd = onEnd;
     void session.disconnected.then(() => this.#connected.delete(session));
   }
 }

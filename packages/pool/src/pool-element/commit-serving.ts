@@ -185,7 +185,7 @@ export class CommitServing implements ServingMode {
   }
 
   async send(message: Message): Promise<void> {
-    this.#session.over.signal.throwIfAborted();
+    this.#session.over.throwIfAborted();
     try {
       this.engine.send(message);
     } catch (thrown) {
@@ -384,7 +384,7 @@ export class CommitServing implements ServingMode {
 
   /** Whether an exception only says that the session has ended: a send failed, or the signal stopped some work. */
   #isEndOfSession(thrown: unknown): boolean {
-    if (!this.#session.over.signal.aborted || !(thrown instanceof Error)) return false;
+    if (!this.#session.over.isAborted || !(thrown instanceof Error)) return false;
     return thrown instanceof RSerPoolError ? thrown.code === ErrorCode.closed : thrown.name === 'AbortError';
   }
 
@@ -419,8 +419,7 @@ export class CommitServing implements ServingMode {
     this.#releaseSenders();
     this.#closed.resolve({ reason, undelivered });
     down.resolve({ reason, undelivered });
-    const error = new RSerPoolError(ErrorCode.closed, `the session is over: ${downReason}`);
-    events.context.run(() => over.abort(error));
+    events.context.run(() => over.abort(downReason));
     hooks.onEnd?.();
     events.emit('end', downReason, undelivered);
     ended.resolve();

@@ -96,7 +96,7 @@ export class PlainServing implements ServingMode {
     if (this.engine.localEnd !== undefined) this.engine.withholdLateState();
     this.#admission.onAllFinished();
     const phase = this.#phase;
-    if (!this.#session.over.signal.aborted && phase.name !== 'ended') this.#lastSend = 'since-last-read';
+    if (!this.#session.over.isAborted && phase.name !== 'ended') this.#lastSend = 'since-last-read';
     if (phase.name !== 'ending') return this.#sending.send(message);
     if (phase.reason === 'closed') this.#session.log.replyAfterClose();
     phase.lateSends.add(message);
@@ -270,9 +270,9 @@ export class PlainServing implements ServingMode {
 
   /** Whether an exception only says that the session has ended: a send failed, or the signal stopped some work. */
   #isEndOfSession(thrown: unknown): boolean {
-    if (!this.#session.over.signal.aborted && this.#phase.name !== 'ended') return false;
+    if (!this.#session.over.isAborted && this.#phase.name !== 'ended') return false;
     if (thrown instanceof RSerPoolError) return thrown.code === ErrorCode.closed;
-    return this.#session.over.signal.aborted && thrown instanceof Error && thrown.name === 'AbortError';
+    return this.#session.over.isAborted && thrown instanceof Error && thrown.name === 'AbortError';
   }
 
   #fail(thrown: unknown, event: string, fields: { readonly listener?: string } = {}): void {
@@ -308,8 +308,8 @@ export class PlainServing implements ServingMode {
     const reason = endReasonOf(downReason, this.engine.localEnd !== undefined);
     const isGraceful = reason === 'closed';
     const wasClosedHere = this.engine.wasClosedHere;
-    const error = new RSerPoolError(ErrorCode.closed, `the session is over: ${downReason}`);
-    const abortSignal = (): void => this.#session.events.context.run(() => this.#session.over.abort(error));
+    const abortSignal = (): void =>
+      this.#session.events.context.run(() => this.#session.over.abort(downReason));
     // Clients leave all the time. It deserves a warning if the server has closed, or has sent more than the transport holds.
     const isSurprising = wasClosedHere || (downReason === 'aborted' && this.#sending.waitingCount > 1);
     const lateSends = new LateSends(this.inbox, undelivered, isGraceful ? 'graceful' : 'failed');

@@ -139,9 +139,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     const steadyClock = new SteadyClock(network.host);
     this.#over.signal.addEventListener('abort', () => steadyClock.stop());
     this.#sessionOptions = {
-      get elementId() {
-        return elementId();
-      },
+      elementId: 0, // each session gets the identifier of its time
       host: network.host,
       poolHandle: poolHandle(options.pool),
       seal: layer.seal ?? elementSeal(options, () => network.security.stateKey),
@@ -556,14 +554,16 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   }
 
   #accept(association: Association): AssociationHandler {
-    const session = new ServedSession(association, this.#sessionOptions, this.#context);
+    const settings = { ...this.#sessionOptions, elementId: this.#registration.state?.elementId ?? 0 };
+    const session = new ServedSession(association, settings, this.#context);
     const [address = ''] = association.remote.addresses;
     const refusal = this.#service.acceptsSessions
       ? this.#sessions.refusalOf(address)
       : `the server is ${this.status.state}`;
     if (refusal === undefined) {
       this.#sessions.addServed(session, address);
-      session.hooks.onError = (thrown) => this.#onServeError(thrown, session);
+      const onError = (thrown: unknown): void => this.#onServeError(thrown, session);
+      session.hooks.onError = onError; // not inline, which V8 would put into old space
       const served = session.start(() => this.#serve(session));
       void this.#finishing.follow(session, served);
       void this.#policyUpdates?.follow(session);

@@ -20,6 +20,7 @@ import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { deferred } from '../waiting.ts';
 import { checkedFailure } from './checked-failure.ts';
 import { CommitServing } from './commit-serving.ts';
+import { EndSignal } from './end-signal.ts';
 import { PlainServing } from './plain-serving.ts';
 import { RestoredState } from './restored-state.ts';
 import type {
@@ -65,7 +66,7 @@ export class ServedSession
   readonly #events: EventDispatcher<ServedSessionEvents>;
   readonly #restored: RestoredState;
   readonly #log: SessionLog;
-  readonly #over = new AbortController();
+  readonly #over = new EndSignal();
   readonly #down = deferred<ServedSessionClosed>();
   readonly #ended = deferred();
   readonly #disconnected = deferred();

@@ -13,6 +13,7 @@ import type { ApplicationMessage } from '../messages/application-message.ts';
 import type { SavedState } from '../messages/state-parts.ts';
 import type { Deferred } from '../waiting.ts';
 import type { MessageLoad } from './admission/message-load.ts';
+import type { EndSignal } from './end-signal.ts';
 import type { RestoredState } from './restored-state.ts';
 import type {
   BatchOptions,
@@ -45,7 +46,7 @@ export interface SessionParts {
   readonly log: SessionLog;
   readonly hooks: { onEnd?(): void; onError?(thrown: unknown): void };
   /** Controls the session's `signal`. */
-  readonly over: AbortController;
+  readonly over: EndSignal;
   readonly down: Deferred<ServedSessionClosed>;
   readonly ended: Deferred<void>;
   readonly disconnected: Deferred<void>;

@@ -79,12 +79,12 @@ export async function endSessions(
 }
 
 /** Waits for promises that leave their set when they settle. The end of one may add another, such as a handler's cleanup. */
-export function waitUntilEmpty(work: ReadonlySet<Promise<unknown>>, timeoutMs: number): Promise<void> {
+export async function waitUntilEmpty(work: ReadonlySet<Promise<unknown>>, timeoutMs: number): Promise<void> {
   const emptied = async (): Promise<void> => {
     while (work.size > 0) {
       await Promise.allSettled(work);
       await nextTurn();
     }
   };
-  return waitAtMost(emptied(), Math.max(0, timeoutMs));
+  await waitAtMost(emptied(), Math.max(0, timeoutMs));
 }

@@ -51,7 +51,6 @@ const nothingToCancel: Timer = { cancel: () => undefined };
 export class ElementAttempts {
   readonly what: string;
   readonly selector: ElementSelector;
-  readonly connect: ElementConnector;
   readonly #parts: Parts;
   /** The element to try before the selector is asked. */
   #next: SelectedElement | undefined;
@@ -70,7 +69,7 @@ export class ElementAttempts {
   #otherProtocol: string | undefined;
 
   constructor(parts: Parts) {
-    const { what, selector, connect, addressOf, registrars, labels, first } = parts;
+    const { what, selector, registrars, labels, first } = parts;
     this.#parts = parts;
     this.#labels = labels;
     this.what = what;
@@ -83,37 +82,39 @@ export class ElementAttempts {
           ? this.#selectBackup(pool, onResult, options)
           : this.#select(pool, onResult, options),
       noteConnection: (...connection) => selector.noteConnection?.(...connection),
-      ...(selector.listAll && { listAll: selector.listAll.bind(selector) }),
       rankingOf: (pool) => selector.rankingOf?.(pool),
       prepare: (pool) => selector.prepare(pool),
       reportFailure: (...report) => selector.reportFailure(...report),
-    };
-    this.connect = (remote, handler) => {
-      const association = connect(remote, {
-        onUp: () => {
-          attempt.wasUp = true;
-          handler.onUp();
-        },
-        onConnectRefused: () => handler.onConnectRefused?.(),
-        onMessage: (message) => handler.onMessage(message),
-        onWritable: () => handler.onWritable(),
-        onProgress: (direction) => handler.onProgress?.(direction),
-        onEndPending: () => handler.onEndPending?.(),
-        onDown: (reason, undelivered) => {
-          attempt.endedAtMs = performance.now();
-          attempt.association = { denial: association.denial, tlsFailure: association.tlsFailure };
-          handler.onDown(reason, undelivered);
-        },
-      });
-      const address = addressOf(remote);
-      const earlier = this.#tried.get(address)?.association;
-      const earlierCause = earlier?.denial ?? earlier?.tlsFailure;
-      const attempt: Attempt = { remote, association, earlierCause, wasUp: false, endedAtMs: Infinity };
-      this.#tried.set(address, attempt);
-      this.#forgetEndedBefore(performance.now() - attemptLifeMs);
-      return association;
+      ...(selector.listAll && { listAll: selector.listAll.bind(selector) }),
     };
   }
+
+  readonly connect: ElementConnector = (remote, handler) => {
+    const { connect, addressOf } = this.#parts;
+    const association = connect(remote, {
+      onUp: () => {
+        attempt.wasUp = true;
+        handler.onUp();
+      },
+      onConnectRefused: () => handler.onConnectRefused?.(),
+      onMessage: (message) => handler.onMessage(message),
+      onWritable: () => handler.onWritable(),
+      onProgress: (direction) => handler.onProgress?.(direction),
+      onEndPending: () => handler.onEndPending?.(),
+      onDown: (reason, undelivered) => {
+        attempt.endedAtMs = performance.now();
+        attempt.association = { denial: association.denial, tlsFailure: association.tlsFailure };
+        handler.onDown(reason, undelivered);
+      },
+    });
+    const address = addressOf(remote);
+    const earlier = this.#tried.get(address)?.association;
+    const earlierCause = earlier?.denial ?? earlier?.tlsFailure;
+    const attempt: Attempt = { remote, association, earlierCause, wasUp: false, endedAtMs: Infinity };
+    this.#tried.set(address, attempt);
+    this.#forgetEndedBefore(performance.now() - attemptLifeMs);
+    return association;
+  };
 
   /** An element was found, so the next attempt belongs to a new search. */
   found(): void {

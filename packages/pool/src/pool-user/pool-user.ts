@@ -361,17 +361,18 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
       {
         host: network.host,
         poolHandle: poolHandle(pool),
+        onWorkGivenUp: () => this.#givenUpCount++,
         ...pick(this.#options, ['profile']),
         ...pick(this.#options.timing ?? {}, ['closeTimeoutMs']),
         ...behaviour,
-        onWorkGivenUp: () => this.#givenUpCount++,
       },
       elements,
       signal,
       this.#losses,
     );
     this.#sessions.add(session);
-    session.onClose = () => this.#sessions.delete(session);
+    const onClose = (): boolean => this.#sessions.delete(session);
+    session.onClose = onClose; // not inline, which V8 would put into old space
     return session;
   }
 

@@ -56,10 +56,11 @@ export class SessionRequests {
   /** See `Session.request`. */
   async request(data: Uint8Array | string, options: RequestOptions): Promise<ApplicationMessage> {
     const { what, mode, checkUsable, obstacle, onFailure } = this.#session;
-    const { timeoutMs, signal, ...sendOptions } = checkOptions('request', options, requestChecks);
+    const checked = checkOptions('request', options, requestChecks);
+    const { timeoutMs, signal } = checked;
     checkUsable();
     if (signal?.aborted === true) throw abortedError(what, signal);
-    const message = mode.outgoing(data, sendOptions, 'request');
+    const message = mode.outgoing(data, checked, 'request');
     // Commits come in order, so while the request waits, each one is of messages before it.
     const progressAtMs = timeoutMs === undefined ? () => mode.engine.timeoutRenewedAtMs : undefined;
     const kind = timeoutMs === undefined && !mode.repliesAreMessages ? 'patient-request' : 'request';

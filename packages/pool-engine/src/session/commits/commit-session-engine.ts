@@ -58,6 +58,7 @@ export interface CommitSessionOptions extends SessionEngineOptions {
 }
 
 const commitDefaults = {
+  ...sessionDefaults,
   saved: undefined,
   commitTimeoutMs: 30_000,
   maxQueuedMessages: Infinity,
@@ -123,7 +124,7 @@ export class CommitSessionEngine {
 
   /** @throws TransportError invalid-argument if the saved cookie is too large */
   constructor(options: CommitSessionOptions, handler: SessionHandler) {
-    this.#options = Object.assign({}, sessionDefaults, commitDefaults, options);
+    this.#options = Object.assign({ ...commitDefaults }, options); // V8 would make an empty target a slow dictionary
     this.#handler = handler;
     const { host, maxCookieBytes, silenceTimeoutMs, commitTimeoutMs, saved } = this.#options;
     this.cookie = new CookieStore(host, maxCookieBytes);

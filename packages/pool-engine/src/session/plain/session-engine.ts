@@ -91,7 +91,7 @@ export class SessionEngine {
   readonly #counts = { failovers: 0, messagesSent: 0, bytesSent: 0, messagesReceived: 0, bytesReceived: 0 };
 
   constructor(options: SessionEngineOptions, handler: SessionHandler) {
-    this.#options = Object.assign({}, sessionDefaults, options); // V8 takes ten times as long for two spreads
+    this.#options = Object.assign({ ...sessionDefaults }, options); // V8 takes ten times as long for two spreads
     this.#handler = handler;
     const { host, silenceTimeoutMs, maxQueuedMessages, maxQueuedBytes } = this.#options;
     this.#search = new ElementSearch(this.#options, {
