@@ -1,8 +1,9 @@
 // The message API beside the package ws: CPU time of client and server together, between two hosts, for each kind of work in works.ts.
 //   npm run build && npx tsx bench/messages/run.ts [WORK ...] [--only tcp,tls,sctp-udp,ws-aes] [--rounds 7] [--short]
-//                                                  [--against-release | --against INDEX_JS]
+//                                                  [--cached] [--against-release | --against INDEX_JS]
 // It measures the bundle that npm installs. Each row has its own two processes, and each round runs every row of a work once. Times are
-// medians, and ratios are medians of the rounds' ratios: TLS to wss, and all else to ws. The row `ws-aes` shows what encrypting the state costs.
+// medians, and ratios are medians of the rounds' ratios: TLS to wss, and all else to ws.
+// The row `ws-aes` shows what encrypting the state costs, and `--cached` what it saves not to ask the registrar for each session.
 // `--against-release` compares each of our rows with itself in the last release, which is built from git; `--against` does so with any build.
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -21,11 +22,12 @@ import type { Work } from './works.ts';
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
-    only: { type: 'string', default: 'ws-aes,tcp,tls' },
+    only: { type: 'string', default: 'tcp,tls' },
     rounds: { type: 'string', default: '7' },
     short: { type: 'boolean', default: false },
     'against-release': { type: 'boolean', default: false },
     against: { type: 'string' },
+    cached: { type: 'boolean', default: false },
   },
 });
 const unknownName = positionals.find((name) => !works.some((work) => work.name === name));
@@ -33,10 +35,12 @@ if (unknownName !== undefined)
   throw new Error(`unknown work '${unknownName}'; there are ${works.map(({ name }) => name).join(', ')}`);
 
 const rounds = values.short ? 1 : Number(values.rounds);
-/** V8 optimizes the code that runs once in a session only after thousands of sessions. */
-const warmUpRoundsOf = ({ sessions }: Work): number => (values.short ? 0 : sessions > 1 ? 15 : 4);
+/** V8 optimizes code only after thousands of runs, also that which runs once in a session. */
+const warmUpRoundsOf = ({ sessions }: Work): number => (values.short ? 0 : sessions > 1 ? 15 : 10);
 /** A TLS handshake takes as long as several sessions over TCP. */
 const tlsSessionsDivisor = 5;
+
+const staleCacheMs = values.cached ? 1_000 : undefined;
 
 const ownLibrary = new URL('../../packages/cli/dist/bundle/index.js', import.meta.url);
 const otherPath = values['against-release']
@@ -108,7 +112,16 @@ async function compare(hosts: Hosts, work: Work): Promise<void> {
 async function startRow(hosts: Hosts, work: Work, { name, system, library }: Subject): Promise<Row> {
   const start = (role: keyof Hosts, address?: string): BenchProcess => {
     const { address: host, within } = hosts[role];
-    const settings = JSON.stringify({ role, library, system, work, host, address, keys: keys.path });
+    const settings = JSON.stringify({
+      role,
+      library,
+      system,
+      work,
+      host,
+      address,
+      keys: keys.path,
+      staleCacheMs,
+    });
     return new BenchProcess(new URL('party.mjs', import.meta.url), [settings], [withoutKoffi], within);
   };
   const server = start('server');

@@ -47,7 +47,11 @@ export async function listen(settings) {
 export async function clientOf(settings) {
   const { load, messages, messageBytes, commits } = settings.work;
   const { PoolUser } = await import(settings.library);
-  const user = new PoolUser({ ...networkOf(settings, 'client'), registrars: [settings.address] });
+  const user = new PoolUser({
+    ...networkOf(settings, 'client'),
+    registrars: [settings.address],
+    staleCacheMs: settings.staleCacheMs,
+  });
   const data = Buffer.alloc(messageBytes, 'x');
   return async () => {
     const session = await user.openSession('bench', { commits });

@@ -18,22 +18,22 @@ export interface Work {
 const requests = {
   load: 'requests',
   sessions: 1,
-  messages: 2_000,
+  messages: 1_000,
   messageBytes: 100,
   stateBytes: 32,
   batchSize: 1,
   commits: true,
 } as const;
-const upload = { ...requests, load: 'upload', messages: 10_000 } as const;
+const upload = { ...requests, load: 'upload', messages: 5_000 } as const;
 
 export const works: readonly Work[] = [
   { ...requests, name: 'open', sessions: 200, messages: 1 },
   { ...requests, name: 'request' },
   { ...requests, name: 'request-no-state', stateBytes: 0 },
-  { ...requests, name: 'request-large-state', stateBytes: 16_000, messages: 1_000 },
-  { ...requests, name: 'request-large', messageBytes: 100_000, messages: 200 },
+  { ...requests, name: 'request-large-state', stateBytes: 16_000, messages: 500 },
+  { ...requests, name: 'request-large', messageBytes: 100_000, messages: 100 },
   { ...requests, name: 'request-no-commits', commits: false },
   { ...upload, name: 'upload' },
   { ...upload, name: 'upload-batches', batchSize: 100 },
-  { ...upload, name: 'upload-large', messageBytes: 100_000, messages: 300 },
+  { ...upload, name: 'upload-large', messageBytes: 100_000, messages: 150 },
 ];
