@@ -139,7 +139,9 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     const steadyClock = new SteadyClock(network.host);
     this.#over.signal.addEventListener('abort', () => steadyClock.stop());
     this.#sessionOptions = {
-      elementId: 0, // each session gets the identifier of its time
+      get elementId() {
+        return elementId();
+      },
       host: network.host,
       poolHandle: poolHandle(options.pool),
       seal: layer.seal ?? elementSeal(options, () => network.security.stateKey),
@@ -554,8 +556,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   }
 
   #accept(association: Association): AssociationHandler {
-    const settings = { ...this.#sessionOptions, elementId: this.#registration.state?.elementId ?? 0 };
-    const session = new ServedSession(association, settings, this.#context);
+    const session = new ServedSession(association, this.#sessionOptions, this.#context);
     const [address = ''] = association.remote.addresses;
     const refusal = this.#service.acceptsSessions
       ? this.#sessions.refusalOf(address)
