@@ -151,7 +151,7 @@ export class CallSession implements CallOwner {
 
   /** Has its cookie sealed again: by its server, or else by this one. */
   renew(link: ServerLink, onEnd: () => void): void {
-    if (this.#phase === 'detached') this.#home = link;
+    if (this.#phase === 'detached' && link.leftFor === undefined) this.#attach(link);
     this.call({ method: sealMethod }, { onEnd });
   }
 
@@ -325,8 +325,8 @@ export class CallSession implements CallOwner {
 
   /** @returns false if that takes time */
   #findServer({ method, order }: PendingCall): boolean {
-    const home = this.#home;
-    if (home !== undefined && home.leftFor === undefined && this.#search === undefined) {
+    const home = this.#home && this.client.links.linkBackTo(this.#home);
+    if (home !== undefined && this.#search === undefined) {
       this.#attach(home);
       return true;
     }

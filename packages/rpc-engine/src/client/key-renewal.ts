@@ -18,7 +18,8 @@ export interface SealedSession {
 
 /**
  * Keeps idle sessions alive while their pool replaces its key. Keys change when servers restart, so whenever one leaves, the client looks at the
- * keys of another. If that one has several, it gets each cookie that was not sealed with its first.
+ * keys of another. If that one has several, it gets each cookie that was not sealed with its first. A link that is closed for lack
+ * of calls counts as one that has left, since the client would not hear when its server does.
  */
 export class KeyRenewal {
   readonly #options: CallClientOptions;
@@ -83,7 +84,7 @@ export class KeyRenewal {
     const links = this.#links;
     const pass = this.#pass;
     const useKnown = (): boolean => {
-      const known = [...links.usable.values()].at(-1);
+      const known = links.open.at(-1);
       if (known?.isReady === true) this.onServer(known);
       return known !== undefined;
     };

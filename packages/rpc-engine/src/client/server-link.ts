@@ -84,6 +84,7 @@ export interface LinkedCall {
 
 export interface LinkOwner {
   onReady(link: ServerLink): void;
+  onCallSent(nowMs: number): void;
   /** It takes no further sessions. */
   onLeft(link: ServerLink, reason: FailoverReason): void;
   /** A session has gone from it. */
@@ -100,6 +101,9 @@ export interface LinkOwner {
  *
  * Only a ready link takes requests. A server that greets with an earlier version of the format never makes it ready. An over link has no
  * sessions: each has been told `onLinkLost`.
+ *
+ * Apart from its phase, a link stops taking sessions when it has left, for a reason of its server or its connection, or when its client has
+ * retired it for lack of calls.
  */
 export class ServerLink implements AssociationHandler {
   readonly element: SessionElement;
@@ -118,6 +122,7 @@ export class ServerLink implements AssociationHandler {
   #welcome: Welcome | undefined;
   #isOutdated = false;
   #leftFor: FailoverReason | undefined;
+  #isRetired = false;
   #wasRefused = false;
   #wasUp = false;
   /** By the number under which the server knows them. */
@@ -190,6 +195,15 @@ export class ServerLink implements AssociationHandler {
     return this.#leftFor;
   }
 
+  /** The client has stopped using it for lack of calls, and knows nothing against its server. */
+  get isRetired(): boolean {
+    return this.#isRetired;
+  }
+
+  get takesSessions(): boolean {
+    return this.#leftFor === undefined && !this.#isRetired;
+  }
+
   /** From the server's business card. */
   get recommended(): readonly SelectedElement[] {
     return this.#control.recommended;
@@ -210,7 +224,7 @@ export class ServerLink implements AssociationHandler {
 
   /** The next call may find out that the server was killed. Not so if it might be one that must not run twice, which would fail then. */
   get #isIdle(): boolean {
-    return this.isReady && !this.#awaitsAnswers && this.#welcome?.hasOnce !== true;
+    return this.isReady && !this.#awaitsAnswers && (this.#isRetired || this.#welcome?.hasOnce !== true);
   }
 
   get #awaitsAnswers(): boolean {
@@ -283,6 +297,7 @@ export class ServerLink implements AssociationHandler {
     this.record.onSent(call.order.method, (call.order.deadlineMs ?? Infinity) + call.heldMs, nowMs);
     call.openCallsAtSend = this.record.awaitedCalls;
     this.#calls.set(head.id, call);
+    this.#owner.onCallSent(nowMs);
     this.#idleTimer ??= this.#options.host.setTimer(idleMs, () => this.#releaseIdle());
   }
 
@@ -292,9 +307,15 @@ export class ServerLink implements AssociationHandler {
     this.#calls.delete(id);
   }
 
+  /** It stays open until it is closed, and still reports if its server leaves or fails before that. */
+  retire(): void {
+    this.#isRetired = true;
+  }
+
   /** Delivers what was sent, and ends. */
   close(): void {
     if (this.#phase === 'over') return;
+    if (this.#isRetired) this.#leftFor ??= 'closed'; // its server has not left
     if (this.#phase === 'connecting') this.#association.abort();
     else this.#association.close();
     this.#end('closed');
@@ -476,6 +497,7 @@ export class ServerLink implements AssociationHandler {
   #leave(reason: FailoverReason): void {
     if (this.#leftFor !== undefined) return;
     this.#leftFor = reason;
+    this.#isRetired = false;
     this.#owner.onLeft(this, reason);
   }
 

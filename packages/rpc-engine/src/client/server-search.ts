@@ -100,6 +100,8 @@ export class ServerSearch {
   #lastReason: FailoverReason | undefined;
   /** The server that had the session before. */
   #left: { readonly link: ServerLink; readonly reason: FailoverReason } | undefined;
+  /** The session's last link, if the client has retired that, until the search has tried to return to its server. */
+  #retiredHome: ServerLink | undefined;
   #startedAtMs: number | undefined;
 
   constructor(client: ClientParts, session: Searcher) {
@@ -107,7 +109,8 @@ export class ServerSearch {
     this.#client = client;
     this.#session = session;
     client.retries.earn('search');
-    if (link?.leftFor !== undefined) this.#left = { link, reason: link.leftFor };
+    if (link?.takesSessions === false) this.#left = { link, reason: link.leftFor ?? 'closed' };
+    if (link?.isRetired === true) this.#retiredHome = link;
   }
 
   get isWaiting(): boolean {
@@ -139,9 +142,11 @@ export class ServerSearch {
     }
     // Before a call waits, or fails for its state, servers that have failed get another chance.
     const exclude = this.#excluded(this.#isOverloaded || (this.#rounds === 0 && this.#refusal === undefined));
-    const recommended = this.#left?.link.recommended.find(({ elementId }) => !exclude.has(elementId));
-    const preferred = recommended ?? (this.#left && client.renewal.takeSpare(exclude));
     if (this.#left !== undefined) this.#startedAtMs ??= client.options.host.nowMs();
+    if (this.#retiredHome !== undefined) return this.#returnHome(this.#retiredHome, exclude);
+    const card = this.#left?.link.isRetired === false ? this.#left.link.recommended : [];
+    const recommended = card.find(({ elementId }) => !exclude.has(elementId));
+    const preferred = recommended ?? (this.#left && client.renewal.takeSpare(exclude));
     if (this.#isFinal || (this.#isOverloaded && !client.retries.spend())) this.#endRound();
     else if (preferred !== undefined) this.#try(preferred, exclude);
     else {
@@ -165,6 +170,7 @@ export class ServerSearch {
     // A server that an idle session has lost can be back by its next call, and may be the only one with its key.
     if (this.#session.openCalls > 0 || link.leftFor === undefined) this.#tried.push(link.element.elementId);
     this.#lastReason = reason;
+    this.#retiredHome = undefined;
     if (link.denial !== undefined) this.#refusal ??= { code: 'access-denied', text: link.denial };
     if (link.isOutdated) this.#refusal ??= oldServer;
     if (hasWorked) this.#left = { link, reason };
@@ -202,6 +208,7 @@ export class ServerSearch {
     const { link, reason } = this.#left;
     const tookMs = host.nowMs() - (this.#startedAtMs ?? host.nowMs());
     this.#left = this.#startedAtMs = undefined;
+    if (link.isRetired && link.element.elementId === to.elementId) return;
     onFailover?.({ from: link.element, to, reason, tookMs, cookieEchoed, undelivered: [], notResent: [] });
   }
 
@@ -247,6 +254,27 @@ export class ServerSearch {
     return asked.isOver ? undefined : selection;
   }
 
+  /**
+   * Returns to the session's server, or else to one that it has recommended. The client has not watched them during its pause, so it takes only
+   * one that a registrar still lists: a new client would not wait for any other.
+   */
+  #returnHome(home: ServerLink, exclude: ReadonlySet<number>): void {
+    const { links, options } = this.#client;
+    this.#retiredHome = undefined;
+    const asked = { isOver: false };
+    const listing = options.selector.listAll?.(options.poolHandle, (listed) => {
+      asked.isOver = true;
+      this.#wait(undefined);
+      const [element] = [home.element, ...home.recommended].flatMap(({ elementId }) =>
+        exclude.has(elementId) ? [] : listed.filter((other) => other.elementId === elementId),
+      );
+      const link = element && links.linkTo(element);
+      if (link === undefined) this.#session.pump();
+      else this.#settleOn(link, exclude);
+    });
+    if (!asked.isOver) this.#wait(listing);
+  }
+
   /** The policy cannot tell equally busy servers apart by their sessions. */
   #successorBeside(
     { elementId }: SelectedElement,
@@ -269,9 +297,12 @@ export class ServerSearch {
   #propose(proposed: ServerLink, exclude: ReadonlySet<number>): void {
     const { choice } = this.#client;
     const { home } = this.#session;
-    const isHandover = this.#lastReason === 'closed' && home !== undefined && home.leftFor === undefined;
+    const isHandover = this.#lastReason === 'closed' && home?.takesSessions === true;
     const giver = isHandover && !this.#session.spared.includes(home.element.elementId) ? home : undefined;
-    const link = choice.choose(proposed, this.#method, exclude, giver);
+    this.#settleOn(choice.choose(proposed, this.#method, exclude, giver), exclude);
+  }
+
+  #settleOn(link: ServerLink, exclude: ReadonlySet<number>): void {
     if (!link.isReady) this.#scheduleReview(link, exclude);
     this.#session.onFound(link);
   }
@@ -313,7 +344,7 @@ export class ServerSearch {
 
   /** Registrars offer no expired server, since nobody can connect to it. An open connection still works, and is better than none. */
   #tryExpired(exclude: ReadonlySet<number>): void {
-    const links = [...this.#client.links.usable.values()].filter(
+    const links = this.#client.links.open.filter(
       (link) => link.hasExpired && !exclude.has(link.element.elementId),
     );
     const [link] = links.sort((one, other) => one.sessions.size - other.sessions.size);

@@ -178,13 +178,13 @@ export class CallingPool implements ElementSelector {
 
   /** Gives up its sockets until the next call, unless a server holds a session or a call looks for one. */
   rest(): void {
-    const links = [...this.client.links.usable.values()];
-    if (this.client.searching.size > 0 || links.some(({ sessions }) => sessions.size > 0)) return;
+    const { links, searching } = this.client;
+    if (searching.size > 0 || links.open.some(({ sessions }) => sessions.size > 0)) return;
     removeClient(this);
     this.#explanation?.cancel();
     this.#explanation = this.#starting = undefined;
     this.#isResting = true;
-    for (const link of links) link.close();
+    links.closeOpen();
     void this.#user.close();
     this.#user = this.#newUser();
   }
