@@ -116,6 +116,11 @@ class CodecChannel<M> implements Channel<M>, AssociationHandler {
     return this.#bound.roundTripTimeMs();
   }
 
+  /** @internal */
+  setIdleCheck(isIdle: () => boolean): void {
+    this.#bound.setIdleCheck?.(isIdle);
+  }
+
   close(): void {
     this.#bound.close();
   }

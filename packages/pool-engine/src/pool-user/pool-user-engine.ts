@@ -263,6 +263,7 @@ export class PoolUserEngine implements ElementSelector {
   }
 
   #onHome(channel: Channel<AsapMessage>): void {
+    channel.setIdleCheck?.(() => this.#requests.size === 0 && !this.#settings.subscribe);
     this.#lookups.onHomeHeard();
     this.#contact = { beganAtMs: this.#host.nowMs() };
     this.#parts = new AnswerParts();

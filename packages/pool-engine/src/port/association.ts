@@ -112,8 +112,8 @@ export interface Association {
   /** The time since anything, even a heartbeat, last came from the peer's process. Not every transport can tell. */
   readonly peerSilenceMs?: number;
   /**
-   * Our own SCTP probes its peers to notice a killed process. With many peers, it does so less often while `isIdle` says that nobody
-   * waits for this one. It asks again after each message.
+   * Our own SCTP probes its peers to notice a killed process. With many peers, or after a long pause, it does so less often while
+   * `isIdle` says that nobody waits for this one. It asks again after each message.
    */
   setIdleCheck?(isIdle: () => boolean): void;
   /**

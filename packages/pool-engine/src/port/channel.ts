@@ -49,6 +49,8 @@ export interface Channel<Outgoing> {
   readonly unreadBytes: number;
   /** Smoothed round-trip time; undefined until it is measured. */
   roundTripTimeMs(): number | undefined;
+  /** See {@link Association.setIdleCheck}. @internal */
+  setIdleCheck?(isIdle: () => boolean): void;
   /** Delivers queued messages, then closes gracefully. onDown follows. */
   close(): void;
   /** Ends the channel at once. onDown follows. */

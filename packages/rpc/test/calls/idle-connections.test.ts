@@ -20,10 +20,13 @@ async function idleSidesWith(once: readonly 'idleSides'[]): Promise<number[]> {
   return [await client.idleSides(), idleSides()];
 }
 
-test('SCTP learns that both sides of a connection are idle unless a call is open, and never those of a registrar', async () => {
-  expect(await idleSidesWith([])).toEqual([0, 2]);
+/** Both sides of the connection between the client and its registrar. Those between the server and its registrar are never idle. */
+const ofRegistrar = 2;
+
+test('SCTP learns that both sides of a connection are idle unless a call is open', async () => {
+  expect(await idleSidesWith([])).toEqual([ofRegistrar, ofRegistrar + 2]);
 });
 
 test('a client keeps watching a server with a `once` method, whose call would fail if it were the one to find the server dead', async () => {
-  expect(await idleSidesWith(['idleSides'])).toEqual([0, 1]);
+  expect(await idleSidesWith(['idleSides'])).toEqual([ofRegistrar, ofRegistrar + 1]);
 });

@@ -12,6 +12,8 @@ const longestIntervalMs = 32_000;
 const peersAtFullPace = 125;
 /** The same for a peer that nobody waits for, but the peers of all links count. Probes are nearly all that such a peer costs. */
 const idlePeersAtFullPace = 8;
+/** An idle peer that has sent no data for this time is quiet, and gets probes at most this often, however few peers there are. */
+const quiet = { afterMs: 30_000, intervalMs: 16_000 };
 /** While data is sent to a peer that sends none, it gets a probe this much more often. */
 const paceWithData = 8;
 /** Data of the peer shows for this long that it is alive, and a probe waits as long for the answer that would make it needless. */
@@ -186,9 +188,7 @@ export class PeerWatch {
   /** Like `#probeIn`, but an idle peer waits longer. That is not announced, since data may come at any time. */
   #probeLater(peer: WatchedPeer, delayMs: number): void {
     const mayRest = peer.isAnswering && peer.isIdle;
-    const restMs = mayRest
-      ? intervalMsAt(WatchedPeer.count / idlePeersAtFullPace) - this.#intervalOf(peer)
-      : 0;
+    const restMs = mayRest ? idleIntervalMsOf(peer) - this.#intervalOf(peer) : 0;
     this.#probeIn(peer, delayMs + Math.max(0, restMs));
     peer.isResting = restMs > 0;
   }
@@ -212,6 +212,11 @@ export class PeerWatch {
     const patience = peer.isAnswering ? 1 : 2 ** peer.unanswered;
     this.#probeLater(peer, Math.min(this.#intervalOf(peer) * patience, longestIntervalMs));
   }
+}
+
+function idleIntervalMsOf({ madeAtMs, heardAtMs }: WatchedPeer): number {
+  const isQuiet = performance.now() - Math.max(madeAtMs, heardAtMs) >= quiet.afterMs;
+  return Math.max(intervalMsAt(WatchedPeer.count / idlePeersAtFullPace), isQuiet ? quiet.intervalMs : 0);
 }
 
 /** @param load the number of peers, as a multiple of those that get the full pace */

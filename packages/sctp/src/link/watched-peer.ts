@@ -51,6 +51,7 @@ export class WatchedPeer {
   }
 
   readonly key: string;
+  readonly madeAtMs = performance.now();
   readonly watchers = new Set<Watcher>();
   /** Called for every refusal, for those that open an association. */
   readonly callers = new Set<() => void>();

@@ -149,6 +149,25 @@ test.each([8, 32])(
   },
 );
 
+test.each([
+  { isIdle: true, probes: 2 },
+  { isIdle: false, probes: 128 },
+])('after 30 s without data, a single peer gets $probes probes in 32 s if isIdle is $isIdle', async (row) => {
+  const { probesIn } = await watching(1, () => row.isIdle);
+  probesIn(31_000);
+  expect(probesIn(32_000)).toBe(row.probes);
+});
+
+test('unanswered data to a quiet peer gets a probe at once, and data of the peer restores the pace', async () => {
+  const { watches, probesIn } = await watching(1, () => true);
+  probesIn(35_000);
+  watches[0]?.ask();
+  expect(probesIn(10)).toBe(1);
+  watches[0]?.heard?.();
+  probesIn(1_000);
+  expect(probesIn(1_000)).toBe(4);
+});
+
 test('data gets no probe if data of the peer has just come, or answers it', async () => {
   const { watches, probesIn } = await watching(1, () => false);
   const [{ ask, heard } = expect.unreachable()] = watches;

@@ -39,6 +39,7 @@ export class AsapLink {
       limits.failureReportsPerSecond,
       limits.failureReportsBurst,
     );
+    channel.setIdleCheck?.(() => this.elements.size + this.inquiries.size === 0);
   }
 
   /** Undefined until it is measured. Plain TCP, without our framing, measures nothing itself. */
