@@ -10,6 +10,7 @@ import { overloadMutations } from './overload-mutations.ts';
 import { partitionMutations } from './partition-mutations.ts';
 import { registrarMutations } from './registrar-mutations.ts';
 import { roamingMutations } from './roaming-mutations.ts';
+import { pauseMutations } from './pause-mutations.ts';
 import { rpcStepMutations } from './rpc-step-mutations.ts';
 import { saraMutations } from './sara-mutations.ts';
 import { sctpAssociationMutations } from './sctp-association-mutations.ts';
@@ -95,7 +96,7 @@ export const sctpSuite: MutationSuite = {
 
 export const callSuite: MutationSuite = {
   package: 'rpc-engine',
-  mutations: [...callMutations, ...choiceMutations],
+  mutations: [...callMutations, ...choiceMutations, ...pauseMutations],
   worlds: 'calls',
   length: 40,
   seeds: 300,

@@ -8,6 +8,7 @@ import { CountingCaller } from './counting-caller.ts';
 import { CountingCalls, noCallCounts } from './counting-calls.ts';
 import type { CallCounts, CallMethod } from './counting-calls.ts';
 import { newCallClient } from './new-call-client.ts';
+import { runPauses } from './pauses.ts';
 import { ServerFaults, elements, registrars, startRegistrars, users } from './server-faults.ts';
 
 export interface CallWorldOptions {
@@ -34,7 +35,7 @@ const settlingMs = 120_000;
 /**
  * Servers die, hang, throw, leave, come back and are cut off, while sessions call them. What callers know as done must be what the state says.
  * In every eighth world, everything travels over our own SCTP, and packets get lost. In every fifth, calls have no state. One user has
- * `maxDeliveryAttempts`. Each seed also tries one of the {@link ailments}.
+ * `maxDeliveryAttempts`. Each seed also tries one of the {@link ailments}, and long pauses.
  * @throws WorldViolation when a promise is broken
  */
 export function runCallWorld(
@@ -46,6 +47,7 @@ export function runCallWorld(
   run.settle();
   const all = Object.values(ailments);
   all[seed % all.length]?.(seed);
+  runPauses(seed);
   return run.result;
 }
 
