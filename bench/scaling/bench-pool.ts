@@ -13,12 +13,11 @@ export interface PoolSize {
   readonly servers: number;
 }
 
-/** Per connection and second. */
-interface IdleCost {
-  /** CPU time of both sides and the registrar. */
-  readonly microseconds: number;
-  /** All packets on loopback. */
-  readonly packets: number;
+export interface PoolSetup extends PoolSize {
+  readonly network: NetworkName;
+  readonly library: 'tree' | 'release';
+  /** A command that runs a process in the pool's network namespace. */
+  readonly within: readonly string[];
 }
 
 /** What one idle process uses. */
@@ -27,58 +26,79 @@ interface ProcessCost {
   readonly descriptors: number;
 }
 
+export interface IdleCost {
+  /** CPU time of all processes. */
+  readonly percentOfCore: number;
+  /** All packets on loopback. */
+  readonly packetsPerSecond: number;
+  /** Of the client and the server that have a process of their own, and of the registrar. */
+  readonly processes: Readonly<Record<'client' | 'server' | 'registrar', ProcessCost>>;
+}
+
 /** The processes of a registrar, its servers and their clients. */
 export interface BenchPool {
-  readonly connections: number;
   /** Connects every client to every server. */
   connect(): Promise<void>;
   total(measure: Usage): Promise<number>;
   idleCost(durationMs: number): Promise<IdleCost>;
-  /** Measures the client and the server that have a process of their own. */
-  idleProcessCosts(durationMs: number): Promise<{ client: ProcessCost; server: ProcessCost }>;
+  /** The time of one call of the client that has a process of its own. */
+  singleCallMs(): Promise<number>;
   slowestCallMs(durationMs: number): Promise<number>;
   killOneServer(): void;
   stop(): Promise<void>;
 }
 
-export async function startPool(network: NetworkName, { clients, servers }: PoolSize): Promise<BenchPool> {
-  const registrar = new BenchProcess(party, [network, 'registrar'], [withoutKoffi]);
+export async function startPool({
+  network,
+  library,
+  within,
+  clients,
+  servers,
+}: PoolSetup): Promise<BenchPool> {
+  const lastArguments = library === 'release' ? ['--release'] : [];
+  const startParty = (role: string, count: number, registrarAddress: string): BenchProcess =>
+    new BenchProcess(
+      party,
+      [network, role, count, registrarAddress, ...lastArguments],
+      [withoutKoffi],
+      within,
+    );
+  const registrar = startParty('registrar', 0, '');
   const address = await registrar.next<string>();
-  const startOne = (role: string, count: number): BenchProcess =>
-    new BenchProcess(party, [network, role, count, address], [withoutKoffi]);
   const start = (role: string, count: number, ofProcess: number): BenchProcess[] =>
     Array.from({ length: Math.ceil(count / ofProcess) }, (_, index) =>
-      startOne(role, Math.min(ofProcess, count - index * ofProcess)),
+      startParty(role, Math.min(ofProcess, count - index * ofProcess), address),
     );
-  const victim = startOne('server', 1);
-  const singleClient = startOne('client', 1);
+  const victim = startParty('server', 1, address);
+  const singleClient = startParty('client', 1, address);
   const callers = [singleClient, ...start('client', clients - 1, clientsOfProcess)];
   const members = [victim, ...callers, ...start('server', servers - 1, serversOfProcess)];
   await Promise.all(members.map((each) => each.next()));
 
   const living = new Set([registrar, ...members]);
-  const connections = clients * servers;
-  const total = async (measure: Usage): Promise<number> =>
-    (await askAll([...living], { measure })).reduce((sum, each) => sum + each);
   return {
-    connections,
-    total,
+    total: async (measure) => sum(await askAll([...living], { measure })),
     async connect() {
       for (const caller of callers) await caller.ask({ meetServers: servers } satisfies Request);
     },
     async idleCost(durationMs) {
-      const before = { cpuMs: await total('cpuMs'), packets: loopbackPackets(), atMs: performance.now() };
-      await sleep(durationMs);
-      const connectionSeconds = (connections * (performance.now() - before.atMs)) / 1_000;
-      const packets = loopbackPackets() - before.packets;
-      const cpuMs = (await total('cpuMs')) - before.cpuMs;
-      return { microseconds: (1_000 * cpuMs) / connectionSeconds, packets: packets / connectionSeconds };
-    },
-    async idleProcessCosts(durationMs) {
+      const packetsBefore = loopbackPackets(registrar);
       const costOf = (each: BenchProcess): Promise<ProcessCost> => processCost(each, durationMs);
-      const [client, server] = await Promise.all([costOf(singleClient), costOf(victim)]);
-      return { client, server };
+      const shared = members.filter((each) => each !== singleClient && each !== victim);
+      const all = await Promise.all([
+        costOf(singleClient),
+        costOf(victim),
+        costOf(registrar),
+        ...shared.map(costOf),
+      ]);
+      const packets = loopbackPackets(registrar) - packetsBefore;
+      return {
+        percentOfCore: sum(all.map(({ percentOfCore }) => percentOfCore)),
+        packetsPerSecond: (1_000 * packets) / durationMs,
+        processes: { client: all[0], server: all[1], registrar: all[2] },
+      };
     },
+    singleCallMs: () => singleClient.ask({ callForMs: 0 } satisfies Request),
     async slowestCallMs(durationMs) {
       return Math.round(Math.max(...(await askAll(callers, { callForMs: durationMs }))));
     },
@@ -98,7 +118,7 @@ async function processCost(measured: BenchProcess, durationMs: number): Promise<
   await sleep(durationMs);
   const share = ((await cpuMs()) - before.cpuMs) / (performance.now() - before.atMs);
   return {
-    percentOfCore: Number((100 * share).toFixed(1)),
+    percentOfCore: 100 * share,
     descriptors: readdirSync(`/proc/${measured.pid}/fd`).length,
   };
 }
@@ -107,6 +127,11 @@ function askAll(processes: readonly BenchProcess[], request: Request): Promise<n
   return Promise.all(processes.map((each) => each.ask<number>(request)));
 }
 
-function loopbackPackets(): number {
-  return Number(/\blo:\s*\d+\s+(\d+)/.exec(readFileSync('/proc/net/dev', 'utf8'))?.[1]);
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
+}
+
+/** In the network namespace of that process. */
+function loopbackPackets({ pid }: BenchProcess): number {
+  return Number(/\blo:\s*\d+\s+(\d+)/.exec(readFileSync(`/proc/${pid}/net/dev`, 'utf8'))?.[1]);
 }

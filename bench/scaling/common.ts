@@ -3,7 +3,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { cpuMs } from '../measures.ts';
 
-export const networkNames = ['sctp', 'tls'] as const;
+export const networkNames = ['sctp', 'tcp', 'tls'] as const;
 export type NetworkName = (typeof networkNames)[number];
 
 setFlagsFromString('--expose-gc');
@@ -25,5 +25,5 @@ export type Request =
   | { readonly measure: Usage }
   /** Each client calls until this many servers have answered it. */
   | { readonly meetServers: number }
-  /** Each client calls five times a second. The answer is the time of the slowest call. */
+  /** Each client calls five times a second, and at least once. The answer is the time of the slowest call. */
   | { readonly callForMs: number };

@@ -1,21 +1,25 @@
 // A registrar, or some servers or clients, in a process of their own. Arguments: the network, the role, the number of servers
-// or clients, and their registrar.
+// or clients, and their registrar. With a last argument --release, it uses the library of the last release.
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import tls from 'node:tls';
-import { preSharedKeyTls, Registrar, silent } from 'rserpool';
-import { connect, serve } from 'rserpool/rpc';
+import { silent } from 'rserpool';
 import type { Pool } from 'rserpool/rpc';
+import { library } from '../call/library.ts';
 import { usage } from './common.ts';
 import type { Request } from './common.ts';
 
 /** On average. */
 const callIntervalMs = 200;
 
+/** The handshakes of a whole pool keep a small machine busy for longer than the default. */
+const timeoutMs = 120_000;
+
 interface Named {
   name(): string;
 }
 
+const { preSharedKeyTls, Registrar, connect, serve } = library;
 const [networkName, role, count = 0, registrar = ''] = process.argv.slice(2);
 // Handshakes are not measured, and the curve that Node 20 chooses for pre-shared keys makes 10,000 of them take minutes.
 tls.DEFAULT_ECDH_CURVE = 'X25519';
@@ -24,7 +28,7 @@ const network = {
   log: silent,
   ...(networkName === 'tls'
     ? { tls: preSharedKeyTls({ identity: 'bench', key, keyOf: () => key }) }
-    : { transport: 'sctp-udp' as const }),
+    : { transport: networkName === 'tcp' ? ('tcp' as const) : ('sctp-udp' as const) }),
 };
 const options = { ...network, registrars: [registrar] };
 const clients: Pool<Named>[] = [];
@@ -56,7 +60,7 @@ async function answer(request: Request): Promise<number> {
 process.on('disconnect', () => process.exit());
 for (let made = 0; made < Number(count); made += 1) {
   const name = randomUUID();
-  if (role === 'client') clients.push(connect<Named>('scaling', options));
+  if (role === 'client') clients.push(connect<Named>('scaling', { ...options, timeoutMs }));
   else
     await serve(
       'scaling',
