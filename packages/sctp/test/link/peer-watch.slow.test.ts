@@ -1,7 +1,7 @@
 import { Socket, createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { lifelinePortOf, noteOf } from '../../src/link/link-note.ts';
+import { lifelinePortOf, noteOf, packetOfNote, uint16s } from '../../src/link/link-note.ts';
 import { UdpLink } from '../../src/link/udp-link.ts';
 import type { ProcessWatch } from '../../src/port/packet-link.ts';
 
@@ -129,7 +129,7 @@ async function watching(
     for (let passedMs = 0; passedMs < durationMs; passedMs += 1) {
       vi.advanceTimersByTime(1);
       probes += sockets.length;
-      for (const socket of sockets.splice(0)) socket.emit('message', Uint8Array.of(0, 250));
+      for (const socket of sockets.splice(0)) socket.emit('message', packetOfNote(uint16s(250)));
     }
     return probes;
   };
