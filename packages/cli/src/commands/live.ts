@@ -1,8 +1,9 @@
-import { copyFile } from 'node:fs/promises';
+import { copyFile, mkdir } from 'node:fs/promises';
 import { createRequire } from 'node:module';
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { ExitCode } from '../exit-code.ts';
+import { messageOf } from '@rserpool/runtime';
+import { CommandError, ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { text } from '../settings/setting.ts';
 
@@ -19,8 +20,21 @@ export const liveCommand = defineCommand({
   ],
   async run({ output }, values) {
     const page = createRequire(import.meta.url).resolve('#live.html');
-    if (values.output !== undefined) await copyFile(page, values.output);
+    if (values.output !== undefined) await copyPage(page, values.output);
     output.line(pathToFileURL(resolve(values.output ?? page)).href);
     return ExitCode.ok;
   },
 });
+
+async function copyPage(page: string, file: string): Promise<void> {
+  try {
+    await mkdir(dirname(file), { recursive: true });
+    await copyFile(page, file);
+  } catch (cause) {
+    throw new CommandError(
+      ExitCode.failure,
+      `--output: cannot write the file '${file}': ${messageOf(cause)}`,
+      { cause },
+    );
+  }
+}
