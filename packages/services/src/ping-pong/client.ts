@@ -28,6 +28,8 @@ export interface PingPongClientOptions {
 export interface PingPongClientEvents {
   /** The first element is connected. */
   open: [elementId: number];
+  /** A new ping counts as sent, although it may have to wait for an element. */
+  ping: [];
   answer: [answer: PingAnswer];
   /** The session has lost its element. Pings wait until it has another one. */
   disconnect: [elementId: number, reason: string];
@@ -136,6 +138,7 @@ export class PingPongClient extends EventEmitter<PingPongClientEvents> {
       };
       const next = (): void => {
         this.#unsent.push(this.#ledger.send(performance.now()));
+        this.emit('ping');
         void this.#transmit(session);
         if (this.#ledger.sentCount >= count) end();
       };
