@@ -28,7 +28,8 @@ const layers = {
 const bridges = {
   'live-page': '^packages/testkit/src/mixed-world/run-mixed-world\\.ts$',
   simulator: '^packages/gateway/src/engines/balancer\\.ts$',
-  operations: '^packages/live-page/src/(scene/cast|events|pictures|view|view-json|wording)\\.ts$',
+  operations:
+    '^packages/live-page/src/(scene/cast|events|pause-meter|pictures|sentences|view|view-json|wording)\\.ts$',
 };
 
 /** The package itself, and all below it. */

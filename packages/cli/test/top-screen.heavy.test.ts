@@ -37,7 +37,7 @@ test('totals, registrars and events have the words of the dashboard', () => {
   const view: PoolView = {
     nowMs: 3_000,
     components: [{ name: 'R1', title: 'R1 0xa1', kind: 'registrar', state: 'works', verbs: [], activity }],
-    notes: [{ atMs: 1_000, who: 'e1', event: { type: 'new-home', home: 'R1' } }],
+    notes: [{ atMs: 1_000, who: 'e1', title: '0xe1', event: { type: 'new-home', home: 'R1' } }],
     totals: [
       { of: 'servers', count: 1 },
       { of: 'clients', count: 2 },
@@ -47,8 +47,15 @@ test('totals, registrars and events have the words of the dashboard', () => {
     expect.arrayContaining([
       'servers: 1   clients: 2',
       'R1 0xa1    10.0.0.1:9901, watches 1 server',
-      '2 s ago  e1  is now watched by R1',
+      '2 s ago  Server 0xe1 is now watched by R1',
     ]),
+  );
+});
+
+test('top says how old its servers are while no registrar lists them', () => {
+  const view: PoolView = { nowMs: 0, components: servers, notes: [], totals: [], oldList: { ageMs: 15_000 } };
+  expect(topScreen(view, { columns: 80, rows: 24 })[0]).toBe(
+    'No registrar lists the servers now. They are shown as they were 15 s ago.',
   );
 });
 

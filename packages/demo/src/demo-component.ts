@@ -35,11 +35,16 @@ const possible: Readonly<Record<Phase, readonly Verb[]>> = {
   leaves: ['kill'],
 };
 
-/** What can be done to a component now. */
-export function verbsOf({ phase }: Component, { transport, keys }: DemoPool): readonly Verb[] {
+/** What can be done in this pool at all. */
+export function verbsIn({ transport, keys }: DemoPool): readonly Verb[] {
   // See unpluggable.ts.
   const usesDatagrams = keys === undefined && (transport === 'auto' || transport === 'sctp-udp');
-  return possible[phase].filter((verb) => verb !== 'unplug' || usesDatagrams);
+  return [...new Set(Object.values(possible).flat())].filter((verb) => verb !== 'unplug' || usesDatagrams);
+}
+
+/** What can be done to a component now. */
+export function verbsOf({ phase }: Component, pool: DemoPool): readonly Verb[] {
+  return possible[phase].filter((verb) => verbsIn(pool).includes(verb));
 }
 
 /** A process does these to itself (unpluggable.ts): one that a real SIGSTOP has stopped would outlive a killed demo. */
@@ -60,6 +65,8 @@ export class LocalComponent implements Component {
   readonly #observer: ComponentObserver;
   #process: DemoProcess | undefined;
   #phase: Phase = 'off';
+  /** A killed process can be killed again until it has ended, which is no news. */
+  #killedProcess: DemoProcess | undefined;
 
   constructor(name: string, order: () => DemoOrder, observer: ComponentObserver) {
     this.name = name;
@@ -95,6 +102,8 @@ export class LocalComponent implements Component {
   act(verb: Verb, cause?: Cause): void {
     if (verb === 'start') this.start();
     else if (verb === 'kill') {
+      if (this.#killedProcess === this.#process) return;
+      this.#killedProcess = this.#process;
       this.#process?.kill('SIGKILL');
       this.#change('leaves', { type: verb, ...cause });
     } else {

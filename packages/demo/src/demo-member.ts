@@ -97,18 +97,28 @@ async function runUser(order: Order<'user'>, leaving: AbortSignal): Promise<void
     user,
     intervalMs: order.pingIntervalMs,
     silenceTimeoutMs: 1_000,
-    session: { deadlineMs: 30_000, waitForPool: true },
+    session: { deadlineMs: Infinity, waitForPool: true }, // a visitor may have killed all elements
   });
+  // Each report has the counts, because the process can be killed at any moment.
+  const counts = (): object => ({ ...client.summary, failovers: undefined, roundTripTimeMs: undefined });
   client.on('open', (elementId) => report('open', { elementId }));
-  client.on('answer', (answer) => report('answer', answer));
+  client.on('ping', () => report('pings', counts()));
+  client.on('answer', (answer) => report('answer', { ...counts(), ...answer }));
   client.on('disconnect', () => report('disconnect'));
   client.on('failover', (failover) => report('failover', failover));
   leaving.addEventListener('abort', () => client.stop());
-  const pings = client.run();
-  // Painting ends without an error only when the user leaves.
-  await Promise.race([pings, paint({ ...order, user, report, signal: leaving })]);
-  const { error, ...summary } = await pings;
-  report('summary', { ...summary, error: error?.code });
+  const ping = async (): Promise<void> => {
+    // A user that leaves while it waits for its first element has sent nothing.
+    const run = await client.run().catch((error: unknown) => {
+      if (!leaving.aborted) throw error;
+    });
+    report('pings', counts());
+    if (run?.error === undefined) return;
+    report('failure', { code: run.error.code });
+    throw run.error;
+  };
+  // Both end without an error only when the user leaves.
+  await Promise.all([ping(), paint({ ...order, user, report, signal: leaving })]);
   await user.close();
 }
 

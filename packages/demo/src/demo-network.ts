@@ -32,7 +32,6 @@ export class DemoNetwork {
   readonly #record: DemoRecord;
   /** Of registrars, which get the same ones again when they are started again. */
   readonly #addresses = new Map<string, { readonly asap: string; readonly enrp: string }>();
-  #isStarted = false;
 
   constructor(options: DemoNetworkOptions, record: DemoRecord) {
     this.#options = options;
@@ -40,11 +39,6 @@ export class DemoNetwork {
     this.components = [...registrarNames, ...localElementNames, ...userNames].map(
       (name) => new LocalComponent(name, () => this.#order(name), record),
     );
-  }
-
-  /** Whether everything was started once. */
-  get isStarted(): boolean {
-    return this.#isStarted;
   }
 
   /** Their ASAP addresses. */
@@ -67,22 +61,17 @@ export class DemoNetwork {
     }
     await Promise.all(this.of('element').map((element) => element.start().waitFor('ready', signal)));
     await Promise.all(this.of('user').map((user) => user.start().waitFor('open', signal)));
-    this.#isStarted = true;
   }
 
-  /** Lets the users wait for outstanding replies. @throws Error if one ends without a result */
+  /** Lets the users wait for outstanding replies. One that hangs is woken for that. */
   async endUsers(): Promise<void> {
-    const users = this.of('user').filter(({ phase }) => phase === 'works');
-    await Promise.all(
-      users.map(async (user) => {
-        void user.end(userEndLimitMs);
-        await user.process?.waitFor('summary', this.#options.signal);
-      }),
-    );
+    const users = this.of('user');
+    for (const user of users) if (user.phase === 'hangs') user.act('wake');
+    await Promise.all(users.map((user) => user.end(userEndLimitMs)));
   }
 
   /** Shuts these components down gracefully. */
-  async end(kind: Kind): Promise<void> {
+  async end(kind: 'element' | 'registrar'): Promise<void> {
     await Promise.all(this.of(kind).map((component) => component.end(endLimitMs)));
   }
 

@@ -1,5 +1,6 @@
 import type { PoolEvent } from '@rserpool/live-page/events';
-import { causeText, sentenceOf, type Wording } from '@rserpool/live-page/wording';
+import { causeText, eventText } from '@rserpool/live-page/view-json';
+import type { Wording } from '@rserpool/live-page/wording';
 
 /** A step of the demo itself, which happens to none of its components. */
 export type DemoStep =
@@ -23,7 +24,7 @@ export function stepSentence(step: DemoStep, wording: Wording = 'manual'): strin
 
 /** The fields of an event's line in `demo --json`, where the cause of a kill is always the text `why`. */
 export function eventJson(who: string, event: PoolEvent): object {
-  const text = `${who} ${sentenceOf(event, 'rfc')}`;
+  const text = `${who} ${eventText(event)}`;
   if (event.type !== 'kill') return { text, who, ...event };
-  return { text, who, type: event.type, why: causeText(event, 'rfc') };
+  return { text, who, type: event.type, why: causeText(event) };
 }

@@ -1,11 +1,13 @@
-import { idOf, kindOf, nameOf } from '@rserpool/live-page/cast';
+import { idOf, kindOf, nameOf, userNames } from '@rserpool/live-page/cast';
 import { EventLog, type PoolEvent, type RemovalReason } from '@rserpool/live-page/events';
-import { sentenceOf } from '@rserpool/live-page/wording';
+import { sentenceOf } from '@rserpool/live-page/sentences';
+import type { Total } from '@rserpool/live-page/view';
 import * as z from 'zod';
 import type { Component, ComponentObserver, LifeEvent } from './demo-component.ts';
 import type { DemoEvent } from './demo-process.ts';
-import { type DemoMove, type DemoTakeover, type DemoUserResult, demoUserSummary } from './demo-result.ts';
-import { UserRecord, UserTotals } from './user-record.ts';
+import type { DemoMove, DemoResult } from './demo-result.ts';
+import { HomeRecord } from './home-record.ts';
+import { UserRecord } from './user-record.ts';
 
 const ofElement = z.looseObject({ elementId: z.number() });
 const removal = z.looseObject({
@@ -15,105 +17,107 @@ const removal = z.looseObject({
 });
 const homeChange = z.looseObject({ elementId: z.number(), toId: z.number() });
 
-/** Follows the events of all processes. */
+/** Follows the events of all processes. The page's header, the log and the last screen all read this record, so they cannot disagree. */
 export class DemoRecord implements ComponentObserver {
-  readonly #startMs = performance.now();
-  readonly log = new EventLog(() => Math.round(performance.now() - this.#startMs));
-  readonly totals = new UserTotals();
-  readonly killed: string[] = [];
-  /** What ended although nobody wanted that. */
-  readonly crashed: string[] = [];
-  readonly takeovers: DemoTakeover[] = [];
+  readonly log: EventLog;
+  readonly homes: HomeRecord;
   readonly moves: DemoMove[] = [];
-  /** Of users that have ended. */
-  readonly users: DemoUserResult[] = [];
-  /** The home registrar of each element, by identifier. */
-  readonly homes = new Map<number, number>();
-  readonly #onEvent: (who: string, event: PoolEvent) => void;
+  readonly #killed: string[] = [];
+  readonly #crashed: string[] = [];
   readonly #users = new Map<string, UserRecord>();
-  /** Users whose process has printed its summary. */
-  readonly #summarised = new Set<string>();
-  /** When each registrar stopped to work, by identifier. */
-  readonly #lostAtMs = new Map<number, number>();
+  readonly #onEvent: (who: string, event: PoolEvent) => void;
+  #isClosed = false;
 
-  constructor(onEvent: (who: string, event: PoolEvent) => void) {
+  /** @param clock in milliseconds */
+  constructor(onEvent: (who: string, event: PoolEvent) => void, clock = () => performance.now()) {
+    const startMs = clock();
     this.#onEvent = onEvent;
+    this.log = new EventLog(() => Math.round(clock() - startMs));
+    this.homes = new HomeRecord(() => this.log.nowMs);
+  }
+
+  /** The numbers at the top of the page, and at the end of the last screen. */
+  get totals(): readonly Total[] {
+    const longestPauses = userNames.map((name) => this.user(name).longestPauseMs);
+    return [
+      { of: 'answered-pings', count: this.#sum(({ pings }) => pings.result.answered) },
+      { of: 'waiting-pings', count: this.#sum(({ pings }) => pings.waiting) },
+      { of: 'lost-pings', count: this.#sum(({ pings }) => pings.result.lost) },
+      { of: 'pictures', count: this.#sum(({ pictures }) => pictures.complete) },
+      { of: 'lost-points', count: this.#sum(({ pictures }) => pictures.missingPoints) },
+      { of: 'moved-sessions', count: this.moves.length },
+      { of: 'longest-pause', durationMs: Math.max(...longestPauses) },
+    ];
+  }
+
+  get result(): Omit<DemoResult, 'visited' | 'interrupted'> {
+    return {
+      users: userNames.map((user) => ({ user, ...this.user(user).pings.result })),
+      takeovers: this.homes.takeovers,
+      pictures: {
+        parts: this.#sum(({ pictures }) => pictures.parts),
+        complete: this.#sum(({ pictures }) => pictures.complete),
+        missingPoints: this.#sum(({ pictures }) => pictures.missingPoints),
+      },
+      killed: this.#killed,
+      crashed: this.#crashed,
+    };
   }
 
   user(name: string): UserRecord {
-    const user = this.#users.get(name) ?? new UserRecord(this.totals);
+    const user = this.#users.get(name) ?? new UserRecord(name, () => this.log.nowMs);
     this.#users.set(name, user);
     return user;
   }
 
-  /** The identifiers of a registrar's elements, sorted. */
-  elementsOf(registrarId: number): readonly number[] {
-    const owned = [...this.homes].filter(([, homeId]) => homeId === registrarId);
-    return owned.map(([elementId]) => elementId).sort((a, b) => a - b);
+  /** Ends the record once the users have gone. The shutdown of the other processes is not part of it. */
+  close(): void {
+    this.#isClosed = true;
   }
 
-  add(who: string, event: PoolEvent): void {
+  add(who: string, event: PoolEvent | undefined): void {
+    if (event === undefined || this.#isClosed) return;
+    if (event.type === 'kill') this.#killed.push(who);
+    if (event.type === 'exit') this.#crashed.push(sentenceOf({ who, event }));
+    if (event.type === 'moved' || event.type === 'part-moved') this.moves.push({ user: who, event });
     this.log.add(who, event);
     this.#onEvent(who, event);
   }
 
-  onChange({ name, phase }: Component, event: LifeEvent | undefined): void {
-    const kind = kindOf(name);
-    if (kind === 'user' && phase === 'off') this.user(name).onGone();
-    if (event === undefined) return;
-    if (kind === 'user' && event.type === 'wake') this.user(name).onWake();
-    if (kind === 'registrar') {
-      if (phase === 'works') this.#lostAtMs.delete(idOf(name));
-      else this.#lostAtMs.set(idOf(name), this.log.nowMs);
-    }
-    if (event.type === 'start') this.#summarised.delete(name);
-    if (event.type === 'kill') this.killed.push(name);
-    // The summary of a user says why it gave up.
-    if (event.type === 'exit' && !this.#summarised.has(name))
-      this.crashed.push(`${name} ${sentenceOf(event)}`);
+  onChange({ name, phase }: Pick<Component, 'name' | 'phase'>, event: LifeEvent | undefined): void {
     this.add(name, event);
+    const kind = kindOf(name);
+    if (kind === 'user' && phase === 'off') for (const loss of this.user(name).onGone()) this.add(name, loss);
+    if (kind === 'element' && event?.type === 'start') this.homes.onElementStart(idOf(name));
+    if (kind !== 'registrar') return;
+    if (event?.type === 'start' || event?.type === 'wake')
+      this.homes.onRegistrarReturn(idOf(name), event.type);
+    else if (phase !== 'works') this.homes.onRegistrarStop(idOf(name));
   }
 
-  onReport({ name }: Component, report: DemoEvent): void {
+  onReport({ name }: Pick<Component, 'name'>, report: DemoEvent): void {
+    if (this.#isClosed) return;
     if (kindOf(name) === 'registrar') this.#onRegistrar(idOf(name), report);
-    else if (report.event === 'summary') {
-      this.#summarised.add(name);
-      this.users.push(demoUserSummary(name, report));
-    } else if (kindOf(name) === 'user') {
-      const event = this.user(name).onReport(report);
-      if (event?.type === 'moved' || event?.type === 'part-moved') this.moves.push({ user: name, event });
-      if (event !== undefined) this.add(name, event);
-    }
+    else if (kindOf(name) === 'user') this.add(name, this.user(name).onReport(report));
   }
 
   #onRegistrar(id: number, report: DemoEvent): void {
-    if (report.event === 'registered') this.#setHome(ofElement.parse(report).elementId, id);
+    if (report.event === 'registered') {
+      const { elementId } = ofElement.parse(report);
+      this.add(nameOf(elementId), this.homes.onHome(elementId, id));
+    }
     if (report.event === 'home-changed') {
       const { elementId, toId } = homeChange.parse(report);
-      this.#setHome(elementId, toId);
+      this.add(nameOf(elementId), this.homes.onHome(elementId, toId));
     }
     if (report.event === 'removed') {
       const { elementId, homeRegistrarId, reason } = removal.parse(report);
-      if (homeRegistrarId !== id || this.homes.get(elementId) !== id) return;
-      this.homes.delete(elementId);
-      this.add(nameOf(elementId), { type: 'removed', reason });
+      if (homeRegistrarId === id && this.homes.onRemoval(elementId, id))
+        this.add(nameOf(elementId), { type: 'removed', reason });
     }
   }
 
-  /** Every registrar reports a change, so only the first report counts. */
-  #setHome(elementId: number, toId: number): void {
-    const fromId = this.homes.get(elementId);
-    if (fromId === toId) return;
-    this.homes.set(elementId, toId);
-    const home = nameOf(toId);
-    const lostAtMs = fromId === undefined ? undefined : this.#lostAtMs.get(fromId);
-    if (fromId === undefined || lostAtMs === undefined)
-      return this.add(nameOf(elementId), { type: fromId === undefined ? 'registered' : 'new-home', home });
-    const afterMs = this.log.nowMs - lostAtMs;
-    const index = this.takeovers.findIndex(({ targetId, byId }) => targetId === fromId && byId === toId);
-    const elements = (this.takeovers[index]?.elements ?? 0) + 1;
-    const place = index < 0 ? this.takeovers.length : index;
-    this.takeovers.splice(place, 1, { targetId: fromId, byId: toId, elements, afterMs });
-    this.add(nameOf(elementId), { type: 'adopted', home, from: nameOf(fromId), afterMs });
+  #sum(count: (user: UserRecord) => number): number {
+    return userNames.reduce((sum, name) => sum + count(this.user(name)), 0);
   }
 }

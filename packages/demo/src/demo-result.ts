@@ -1,8 +1,10 @@
 import type { PoolEvent } from '@rserpool/live-page/events';
+import type { Total } from '@rserpool/live-page/view';
 import { counted } from '@rserpool/live-page/wording';
 import * as z from 'zod';
 
-const userSummary = z.object({
+/** What a user's process has counted since it started. Its ledger calls every ping without an answer `lost`. */
+export const pingCounts = z.object({
   sent: z.number(),
   answered: z.number(),
   lost: z.number(),
@@ -11,6 +13,9 @@ const userSummary = z.object({
   unknown: z.number(),
   replyNumberGaps: z.number(),
   replyNumberRepeats: z.number(),
+});
+
+const userSummary = pingCounts.extend({
   roundTripTimeMs: z.object({ max: z.number() }).optional(),
   /** Code of the error that ended the session. */
   error: z.string().optional(),
@@ -51,30 +56,45 @@ export interface DemoMove {
 export interface DemoResult {
   readonly users: readonly DemoUserResult[];
   readonly takeovers: readonly DemoTakeover[];
-  /** Of all users: messages with points, complete pictures, and the points that these lack. */
+  /** Of all users: messages with points, complete pictures, and the points that a user has waited for in vain. */
   readonly pictures: { readonly parts: number; readonly complete: number; readonly missingPoints: number };
   readonly killed: readonly string[];
   /** What ended although nobody wanted that, and how. */
   readonly crashed: readonly string[];
   /** Whether somebody decided in a browser what happens. */
   readonly visited: boolean;
+  /** Whether a signal has ended the demo early. */
+  readonly interrupted: boolean;
+}
+
+/** What the last screen shows. */
+export interface DemoEnd {
+  readonly result: DemoResult;
+  readonly moves: readonly DemoMove[];
+  /** Those of the page's header. */
+  readonly totals: readonly Total[];
 }
 
 /** Describes everything that went wrong; empty if the demo succeeded. */
 export function demoProblems(result: DemoResult): readonly string[] {
-  const { users, takeovers, pictures, crashed, visited } = result;
+  const { users, pictures, crashed, visited, interrupted } = result;
+  // A user whose session fails ends with an error, so `crashed` has the reason.
   const problems = [...crashed];
-  for (const { user, sent, lost, failovers, error } of users) {
-    if (error !== undefined) problems.push(`the session of ${user} failed: ${error}`);
-    if (sent === 0) problems.push(`${user} sent nothing`);
-    if (lost > 0) problems.push(`${user} lost ${lost} of ${sent} requests`);
-    if (failovers.length === 0 && !visited)
-      problems.push(`${user} had no failover although its server was killed`);
-  }
+  for (const { user, sent, lost } of users)
+    if (lost > 0) problems.push(`${user} lost ${lost} of ${counted(sent, 'ping')}`);
   if (pictures.missingPoints > 0)
     problems.push(`the pictures lack ${counted(pictures.missingPoints, 'point')}`);
-  if (pictures.parts === 0 && !visited) problems.push('no part of a picture arrived');
-  if (takeovers.length === 0 && !visited)
-    problems.push('nobody took over the servers of the killed registrar');
+  return visited || interrupted ? problems : [...problems, ...storyProblems(result)];
+}
+
+/** What must have happened if the demo has told its own story to the end. */
+function storyProblems({ users, takeovers, pictures }: DemoResult): readonly string[] {
+  const problems: string[] = [];
+  for (const { user, sent, failovers } of users) {
+    if (sent === 0) problems.push(`${user} sent nothing`);
+    if (failovers.length === 0) problems.push(`${user} had no failover although its server was killed`);
+  }
+  if (pictures.parts === 0) problems.push('no part of a picture arrived');
+  if (takeovers.length === 0) problems.push('nobody took over the servers of the killed registrar');
   return problems;
 }

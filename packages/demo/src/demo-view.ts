@@ -1,6 +1,7 @@
 import { idOf, kindOf, nameOf, userNames } from '@rserpool/live-page/cast';
-import type { ComponentView, PictureView, PoolView, Verb } from '@rserpool/live-page/view';
-import type { Component } from './demo-component.ts';
+import type { ComponentView, PictureView, PoolView } from '@rserpool/live-page/view';
+import { type Component, verbsIn, verbsOf } from './demo-component.ts';
+import type { DemoPool } from './demo-order.ts';
 import type { DemoRecord } from './demo-record.ts';
 
 const states = { off: 'off', works: 'works', hangs: 'hangs', unplugged: 'hangs', leaves: 'works' } as const;
@@ -12,14 +13,13 @@ const fullSessions = 6;
 export interface DemoState {
   readonly components: readonly Component[];
   readonly record: DemoRecord;
-  /** What a visitor can do to a component. */
-  readonly verbsOf: (component: Component) => readonly Verb[];
+  readonly pool: DemoPool;
+  readonly phase: NonNullable<PoolView['phase']>;
 }
 
 /** What the live page shows of the demo. @param previous what this browser has got last */
 export function demoView(state: DemoState, previous: PoolView | undefined): PoolView {
-  const { components, record, verbsOf } = state;
-  const { answers, lost, pictures, missingPoints, longestPauseMs } = record.totals;
+  const { components, record, pool, phase } = state;
   const hasGuests = components.some(({ machine }) => machine !== undefined);
   return {
     nowMs: record.log.nowMs,
@@ -27,21 +27,16 @@ export function demoView(state: DemoState, previous: PoolView | undefined): Pool
       name: component.name,
       kind: kindOf(component.name),
       state: states[component.phase],
-      verbs: verbsOf(component),
+      verbs: phase === 'running' ? verbsOf(component, pool) : [],
       ...doing(component.name, state),
       ...(component.phase !== 'works' && { activity: { type: component.phase } }),
       ...(hasGuests &&
         kindOf(component.name) === 'element' && { machine: component.machine ?? 'This machine' }),
     })),
     notes: record.log.notes,
-    totals: [
-      { of: 'answered-pings', count: answers },
-      { of: 'lost-pings', count: lost },
-      { of: 'pictures', count: pictures },
-      { of: 'lost-points', count: missingPoints },
-      { of: 'moved-sessions', count: record.moves.length },
-      { of: 'longest-pause', durationMs: longestPauseMs },
-    ],
+    totals: record.totals,
+    verbs: verbsIn(pool),
+    phase,
     pictures: userNames.flatMap((user) => pictureOf(user, record, previous) ?? []),
   };
 }
@@ -57,21 +52,19 @@ type Doing = Pick<ComponentView, 'activity' | 'load' | 'isMidTile' | 'home' | 's
 
 function doing(name: string, { record, components }: DemoState): Doing {
   if (kindOf(name) === 'registrar')
-    return { activity: { type: 'watches', watched: record.elementsOf(idOf(name)).length } };
+    return { activity: { type: 'watches', watched: record.homes.elementsOf(idOf(name)).length } };
   if (kindOf(name) === 'user') {
-    const { sessions: elementIds } = record.user(name);
+    const { elementIds, pingedElementId: pinged } = record.user(name);
     const sessions: Record<string, number> = {};
-    for (const element of Array.from(elementIds.values(), nameOf))
-      sessions[element] = (sessions[element] ?? 0) + 1;
-    const pinged = elementIds.get('pings');
+    for (const element of elementIds.map(nameOf)) sessions[element] = (sessions[element] ?? 0) + 1;
     if (pinged === undefined) return { activity: { type: 'searches' }, sessions };
-    return { activity: { type: 'uses', sessions: elementIds.size, pinged: nameOf(pinged) }, sessions };
+    return { activity: { type: 'uses', sessions: elementIds.length, pinged: nameOf(pinged) }, sessions };
   }
-  const served = userNames.flatMap((user) => [...record.user(user).sessions.values()]);
+  const served = userNames.flatMap((user) => record.user(user).elementIds);
   const count = served.filter((elementId) => elementId === idOf(name)).length;
   // A user that hangs would not move its tiles.
   const workingUsers = components.filter((each) => kindOf(each.name) === 'user' && each.phase === 'works');
-  const homeId = record.homes.get(idOf(name));
+  const homeId = record.homes.homeOf(idOf(name));
   const home = homeId === undefined ? undefined : nameOf(homeId);
   return {
     activity: { type: 'serves', sessions: count, home },

@@ -21,41 +21,48 @@ export interface PainterOptions {
 /** Asks the pool for one picture after the other, until the signal fires. The demo says when each begins: see stagger-users.ts. */
 export async function paint(options: PainterOptions): Promise<void> {
   const { name, report, signal } = options;
-  try {
-    for (let number = options.firstPicture; ; number++) {
-      // oxlint-disable-next-line typescript/no-unsafe-class-instance-assignment -- Node's types declare this emitter as an interface
-      await once(process, 'SIGALRM', { signal });
-      report('picture-begun', { number });
-      const missing = await Promise.all(
-        tilesOf(name, number).map((parameters, tile) => paintTile(tile, parameters, options)),
-      );
-      report('picture', { number, missingPoints: missing.reduce((sum, some) => sum + some) });
-    }
-  } catch (error) {
-    if (!signal.aborted) throw error;
+  for (let number = options.firstPicture; await mayBegin(signal); number++) {
+    report('picture-begun', { number });
+    await Promise.all(tilesOf(name, number).map((parameters, tile) => paintTile(tile, parameters, options)));
+    report(signal.aborted ? 'picture-cancelled' : 'picture-ended', {});
   }
 }
 
-/** @returns how many points are missing at its end */
+/** Waits for the demo's word. @returns false if the signal fires first */
+function mayBegin(signal: AbortSignal): Promise<boolean> {
+  // oxlint-disable-next-line typescript/no-unsafe-class-instance-assignment -- Node's types declare this emitter as an interface
+  return once(process, 'SIGALRM', { signal }).then(
+    () => true,
+    () => false,
+  );
+}
+
 async function paintTile(
   tile: number,
   parameters: FractalParameters,
   { user, report, signal }: PainterOptions,
-): Promise<number> {
-  await setTimeout(tile * staggerMs, undefined, { signal });
-  const picture = await computeFractal(user, parameters, {
-    ...sessionOptions,
-    signal,
-    onSession: (session) => {
-      const reportElement = (): void => report('tile', { tile, elementId: session.state.element?.elementId });
-      reportElement();
-      session.on('disconnect', () => report('tile', { tile }));
-      session.on('failover', reportElement);
-    },
-    onPoints: ({ startX, startY, points }, elementId) =>
-      report('part', { tile, elementId, startX, startY, points }),
-  });
-  report('tile', { tile });
-  signal.throwIfAborted(); // a tile that was given up lacks no points
-  return picture.missingPoints;
+): Promise<void> {
+  // Points of an element can still be read after the session has lost it.
+  let elementId: number | undefined;
+  try {
+    await setTimeout(tile * staggerMs, undefined, { signal });
+    await computeFractal(user, parameters, {
+      ...sessionOptions,
+      signal,
+      onSession: (session) => {
+        const reportElement = (): void => {
+          elementId = session.state.element?.elementId ?? elementId;
+          report('tile', { tile, elementId: session.state.element?.elementId });
+        };
+        reportElement();
+        session.on('disconnect', () => report('tile', { tile }));
+        session.on('failover', reportElement);
+      },
+      onPoints: ({ startX, startY, points }) =>
+        report('part', { tile, elementId: elementId ?? 0, startX, startY, points }),
+    });
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  }
+  report('tile-ended', { tile });
 }

@@ -3,14 +3,13 @@ import { setTimeout } from 'node:timers/promises';
 import type { TransportName } from '@rserpool/pool';
 import type { HostAndPort } from '@rserpool/pool/internal';
 import { idOf, nameOf, registrarNames } from '@rserpool/live-page/cast';
-import type { Cause, PoolEvent } from '@rserpool/live-page/events';
-import type { Deed } from '@rserpool/live-page/view';
+import type { PoolEvent } from '@rserpool/live-page/events';
 import { type LivePage, serveLivePage } from '@rserpool/operations/live-page';
-import { verbsOf } from './demo-component.ts';
+import { doDeed } from './demo-deed.ts';
 import { DemoNetwork } from './demo-network.ts';
 import type { DemoStep } from './demo-progress.ts';
 import { DemoRecord } from './demo-record.ts';
-import type { DemoMove, DemoResult } from './demo-result.ts';
+import type { DemoEnd } from './demo-result.ts';
 import { type DemoState, demoView } from './demo-view.ts';
 import type { Invitation } from './invitation.ts';
 import { JoinedMachines } from './joined-machines.ts';
@@ -47,102 +46,83 @@ const goneAfterMs = 5_000;
 
 /**
  * Runs the demo: users send pings and get pictures while elements and a registrar are killed, by a story or by visitors
- * of its live page.
- * @throws Error if a process does not start, or if the demo is interrupted
+ * of its live page. It also has a result if it is interrupted.
+ * @throws Error if a process does not start
  */
-export async function runDemo(
-  options: DemoOptions,
-): Promise<{ result: DemoResult; moves: readonly DemoMove[] }> {
+export async function runDemo(options: DemoOptions): Promise<DemoEnd> {
   const { inviteAt, transport, progress, signal } = options;
-  let isEnding = false;
-  const record = new DemoRecord((who, event) => {
-    if (!isEnding) options.onEvent(who, event);
-  });
+  const record = new DemoRecord(options.onEvent);
   const newKey = (): string => randomBytes(32).toString('hex');
   const usesTls = options.tls || transport === 'tls';
   const pool = { transport, keys: usesTls ? { tls: newKey(), cookies: newKey() } : undefined };
   const machines = new JoinedMachines(record);
   const invitation = inviteAt && (await machines.listen(inviteAt, progress));
   const network = new DemoNetwork({ ...options, host: invitation?.host ?? '127.0.0.1', pool }, record);
-  const state: DemoState = {
-    get components() {
-      return [...network.components, ...machines.components];
-    },
+  let phase: DemoState['phase'] = 'starting';
+  const state = (): DemoState => ({
+    components: [...network.components, ...machines.components],
     record,
-    verbsOf: (component) => (network.isStarted && !isEnding ? verbsOf(component, pool) : []),
-  };
+    pool,
+    phase,
+  });
   const page = await serveLivePage({
     at: { host: '127.0.0.1', port: 0 },
     option: 'demo',
     source: 'processes',
     intervalMs: viewIntervalMs,
-    view: (previous) => demoView(state, previous),
-    act: (deed) => (network.isStarted ? act(state, deed) : 'The demo is still starting.'),
+    view: (previous) => demoView(state(), previous),
+    act: (deed) => doDeed(state(), deed),
   });
   const stopStaggering = staggerUsers(network.of('user'), record);
+  let visited = false;
   try {
     options.onPage(page.url);
     await network.start();
+    phase = 'running';
     if (invitation !== undefined) {
       machines.offer(pool, network.registrars);
       options.onInvitation(invitation);
     }
     if (options.durationMs === Infinity && page.viewerCount === 0)
       progress({ type: 'waiting', url: page.url });
-    const visited = !(await playStory(state, page, options));
+    visited = !(await playStory(state, page, options));
     if (visited) {
       progress({ type: 'visited' });
       await untilGone(page, signal);
     }
-    progress({ type: 'ending' });
-    isEnding = true;
-    await network.endUsers();
-    return { result: resultOf(record, visited), moves: record.moves };
+  } catch (error) {
+    if (!signal.aborted) throw error;
   } finally {
-    isEnding = true;
+    if (phase === 'running') progress({ type: 'ending' });
+    phase = 'ending';
     stopStaggering();
-    await Promise.all([page.close(), network.end('user')]);
+    await network.endUsers();
+    record.close();
     await Promise.all([machines.close(), network.end('element')]);
     await network.end('registrar');
+    phase = 'ended';
+    await page.close();
   }
-}
-
-function resultOf({ users, takeovers, killed, crashed, totals }: DemoRecord, visited: boolean): DemoResult {
-  return {
-    users: users.toSorted((a, b) => (a.user < b.user ? -1 : 1)),
-    takeovers,
-    pictures: { parts: totals.parts, complete: totals.pictures, missingPoints: totals.missingPoints },
-    killed,
-    crashed,
-    visited,
-  };
-}
-
-/** @returns a sentence if the deed is impossible */
-function act({ components, verbsOf }: DemoState, { verb, who }: Deed, cause?: Cause): string | undefined {
-  const component = components.find(({ name }) => name === who);
-  if (component === undefined) return `There is no ${who}.`;
-  if (!verbsOf(component).includes(verb)) return `${who} cannot ${verb} now.`;
-  component.act(verb, cause);
-  return undefined;
+  const result = { ...record.result, visited, interrupted: signal.aborted };
+  return { result, moves: record.moves, totals: record.totals };
 }
 
 /** Kills what is in use. @returns false as soon as somebody watches, who then decides instead */
 async function playStory(
-  state: DemoState,
+  state: () => DemoState,
   page: LivePage,
   { durationMs, signal }: DemoOptions,
 ): Promise<boolean> {
-  const { record } = state;
+  const { record } = state();
   const killElementOf = (user: string): void => {
-    const elementId = record.user(user).sessions.get('pings');
+    const elementId = record.user(user).pingedElementId;
     if (elementId !== undefined)
-      act(state, { verb: 'kill', who: nameOf(elementId) }, { why: `while it serves ${user}` });
+      doDeed(state(), { verb: 'kill', who: nameOf(elementId) }, { why: `while it serves ${user}` });
   };
   const killBusiestRegistrar = (): void => {
-    const owned = (name: string): readonly string[] => record.elementsOf(idOf(name)).map(nameOf);
+    const owned = (name: string): readonly string[] => record.homes.elementsOf(idOf(name)).map(nameOf);
     const [who] = registrarNames.toSorted((a, b) => owned(b).length - owned(a).length);
-    if (who !== undefined) act(state, { verb: 'kill', who }, { watched: owned(who) });
+    if (who !== undefined) doDeed(state(), { verb: 'kill', who }, { watched: owned(who) });
   };
   const steps = [
     [0.2, () => killElementOf('Anna')],

@@ -15,7 +15,7 @@ export function staggerUsers(users: readonly LocalComponent[], record: DemoRecor
       const { restingSinceMs } = record.user(name);
       if (restingSinceMs === undefined) return false;
       const other = working.find((user) => user.name !== name);
-      return mayBeginPicture(performance.now() - restingSinceMs, other && record.user(other.name).share);
+      return mayBeginPicture(record.log.nowMs - restingSinceMs, other && record.user(other.name).share);
     });
     next?.process?.tell('SIGALRM');
   }, restCheckIntervalMs);

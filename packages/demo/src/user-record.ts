@@ -1,16 +1,26 @@
 import { nameOf } from '@rserpool/live-page/cast';
 import type { PoolEvent } from '@rserpool/live-page/events';
-import { columns, isMidTile, rows, tileHeight, tileWidth } from '@rserpool/live-page/pictures';
+import { type Pause, PauseMeter } from '@rserpool/live-page/pause-meter';
+import { isMidTile, percentOf, picturePoints, tilesOf } from '@rserpool/live-page/pictures';
 import type { PicturePart } from '@rserpool/live-page/view';
+import { FractalPicture } from '@rserpool/services/fractal';
 import * as z from 'zod';
 import type { DemoEvent } from './demo-process.ts';
+import { pingCounts } from './demo-result.ts';
+import { PingRecord } from './ping-record.ts';
 
 const ofElement = z.object({ elementId: z.number() });
-const answer = ofElement.extend({ messageNumber: z.coerce.number() });
-const failover = z.object({ fromElementId: z.number(), toElementId: z.number(), durationMs: z.number() });
+const answer = ofElement.extend({ roundTripTimeMs: z.number() });
+const failover = z.object({
+  fromElementId: z.number(),
+  toElementId: z.number(),
+  reason: z.string(),
+  durationMs: z.number(),
+});
+const failure = z.object({ code: z.string() });
 const ofPicture = z.object({ number: z.number() });
-const picture = ofPicture.extend({ missingPoints: z.number() });
-const tile = z.object({ tile: z.number(), elementId: z.number().optional() });
+const ofTile = z.object({ tile: z.number() });
+const tileServer = ofTile.extend({ elementId: z.number().optional() });
 const part = ofElement.extend({
   tile: z.number(),
   startX: z.number(),
@@ -18,141 +28,211 @@ const part = ofElement.extend({
   points: z.array(z.number()),
 });
 
-/** What the users of a demo have got from the pool, all together. */
-export class UserTotals {
-  answers = 0;
-  lost = 0;
-  parts = 0;
-  pictures = 0;
-  missingPoints = 0;
-  longestPauseMs = 0;
-}
-
 /** A user's pings, or a tile of its picture by number. */
 type SessionName = 'pings' | number;
 
-/** Follows the sessions and the picture of one user. */
+interface FollowedSession {
+  /** Undefined while it looks for another element. */
+  elementId: number | undefined;
+  readonly meter: PauseMeter;
+}
+
+/** Follows the sessions and the pictures of one user, over all of its processes. */
 export class UserRecord {
-  /** The element that serves each session now. */
-  readonly sessions = new Map<SessionName, number>();
+  readonly pings = new PingRecord();
+  /** Messages with points, complete pictures, and points that it has waited for in vain. */
+  readonly pictures = { parts: 0, complete: 0, missingPoints: 0 };
   /** 0 before its first one. */
   pictureNumber = 0;
   /** Of that picture, in the order in which they came. */
   parts: PicturePart[] = [];
-  /** When its last picture was complete: -Infinity before the first one of its process, and undefined while it paints. */
+  /** When its last picture ended: -Infinity before the first one of its process, and undefined while it paints. */
   restingSinceMs: number | undefined = -Infinity;
-  /** How much of each tile of that picture has arrived, from 0 to 1. */
-  readonly #tileShares = new Map<number, number>();
-  readonly #totals: UserTotals;
-  /** The latest message of each session. */
-  readonly #heard = new Map<SessionName, { readonly elementId: number; readonly atMs: number }>();
-  /** Of the latest answer. They come in order, so a gap means lost ones. */
-  #messageNumber = 0;
+  /** Of that picture. */
+  #tiles: readonly FractalPicture[] = [];
+  readonly #sessions = new Map<SessionName, FollowedSession>();
+  /** Of the pauses that are over. */
+  #longestPauseMs = 0;
+  readonly #name: string;
+  readonly #nowMs: () => number;
 
-  constructor(totals: UserTotals) {
-    this.#totals = totals;
+  constructor(name: string, nowMs: () => number) {
+    this.#name = name;
+    this.#nowMs = nowMs;
+  }
+
+  /** The element of each session that has one. */
+  get elementIds(): readonly number[] {
+    return [...this.#sessions.values()].flatMap(({ elementId }) => elementId ?? []);
+  }
+
+  get pingedElementId(): number | undefined {
+    return this.#sessions.get('pings')?.elementId;
+  }
+
+  /** The longest pause that it has felt, or is feeling now. */
+  get longestPauseMs(): number {
+    const running = Array.from(this.#sessions.values(), ({ meter }) => meter.runningPauseMs(this.#nowMs()));
+    return Math.max(this.#longestPauseMs, ...running);
   }
 
   /** How much of its picture has arrived; 1 while it rests. */
   get share(): number {
-    if (this.restingSinceMs !== undefined) return 1;
-    return [...this.#tileShares.values()].reduce((sum, share) => sum + share, 0) / (columns * rows);
+    return this.restingSinceMs === undefined ? 1 - this.#missingPoints / picturePoints : 1;
+  }
+
+  get #missingPoints(): number {
+    return this.#tiles.reduce((sum, { missingPoints }) => sum + missingPoints, 0);
   }
 
   /** Whether this element is in the middle of one of its tiles. */
   isMidTileAt(elementId: number): boolean {
-    return [...this.#tileShares].some(
-      ([tile, share]) =>
-        isMidTile(share) &&
-        this.sessions.get(tile) === elementId &&
-        this.#heard.get(tile)?.elementId === elementId,
+    return this.#tiles.some(
+      ({ missingPoints, iterations }, tile) =>
+        isMidTile(1 - missingPoints / iterations.length) &&
+        this.#sessions.get(tile)?.meter.answeringElementId === elementId,
     );
   }
 
-  /** Its process has ended. */
-  onGone(): void {
+  /** Its process has ended, and all of its reports have been read. @returns what is lost with it */
+  onGone(): readonly PoolEvent[] {
+    const events: PoolEvent[] = [];
+    const count = this.pings.onProcessEnd();
+    if (count > 0) events.push({ type: 'pings-lost', count });
+    const missingPoints = this.#missingPoints;
+    if (this.restingSinceMs === undefined && missingPoints === 0) events.push(this.#endPicture());
+    else if (this.restingSinceMs === undefined) {
+      this.pictures.missingPoints += missingPoints;
+      const percent = percentOf(missingPoints);
+      events.push({ type: 'picture-lost', number: this.pictureNumber, percent, missingPoints });
+    }
     this.restingSinceMs = -Infinity;
-    this.sessions.clear();
-    this.#heard.clear();
-    this.#messageNumber = 0;
-  }
-
-  /** A user that was stopped itself has felt no pause of the pool. */
-  onWake(): void {
-    this.#heard.clear();
+    for (const session of this.#sessions.keys()) this.#endSession(session);
+    return events;
   }
 
   /** @returns what people should learn of it */
-  onReport(event: DemoEvent): PoolEvent | undefined {
-    switch (event.event) {
+  onReport(report: DemoEvent): PoolEvent | undefined {
+    switch (report.event) {
       case 'open': {
-        const { elementId } = ofElement.parse(event);
-        this.sessions.set('pings', elementId);
+        const { elementId } = ofElement.parse(report);
+        this.#setElement('pings', elementId);
         return { type: 'session', element: nameOf(elementId) };
       }
-      case 'answer':
-        this.#onAnswer(answer.parse(event));
+      case 'pings':
+        this.pings.onCounts(pingCounts.parse(report));
         return undefined;
+      case 'answer':
+        this.pings.onCounts(pingCounts.parse(report));
+        return this.#onAnswer(answer.parse(report));
       case 'disconnect':
-        this.sessions.delete('pings');
+        this.#setElement('pings', undefined);
         return undefined;
       case 'failover': {
-        const { fromElementId, toElementId, durationMs } = failover.parse(event);
-        this.sessions.set('pings', toElementId);
-        return { type: 'moved', from: nameOf(fromElementId), to: nameOf(toElementId), tookMs: durationMs };
+        const change = failover.parse(report);
+        this.pings.failovers.push(change);
+        this.#setElement('pings', change.toElementId);
+        return undefined;
       }
+      case 'failure':
+        this.pings.error = failure.parse(report).code;
+        return undefined;
+      default:
+        return this.#onPainterReport(report);
+    }
+  }
+
+  #onPainterReport(report: DemoEvent): PoolEvent | undefined {
+    switch (report.event) {
       case 'picture-begun':
-        for (const { tile } of this.parts) this.#heard.delete(tile);
-        this.pictureNumber = ofPicture.parse(event).number;
+        this.pictureNumber = ofPicture.parse(report).number;
         this.parts = [];
-        this.#tileShares.clear();
+        this.#tiles = tilesOf(this.#name, this.pictureNumber).map((tile) => new FractalPicture(tile));
         this.restingSinceMs = undefined;
         return undefined;
       case 'tile': {
-        const { tile: number, elementId } = tile.parse(event);
-        if (elementId === undefined) this.sessions.delete(number);
-        else this.sessions.set(number, elementId);
+        const { tile, elementId } = tileServer.parse(report);
+        this.#setElement(tile, elementId);
         return undefined;
       }
+      case 'tile-ended':
+        this.#endSession(ofTile.parse(report).tile);
+        return undefined;
       case 'part':
-        return this.#onPart(part.parse(event));
-      case 'picture': {
-        const { number, missingPoints } = picture.parse(event);
-        this.restingSinceMs = performance.now();
-        this.#totals.pictures++;
-        this.#totals.missingPoints += missingPoints;
-        return { type: 'picture', number, missingPoints };
-      }
+        return this.#onPart(part.parse(report));
+      case 'picture-ended':
+        return this.#endPicture();
+      case 'picture-cancelled':
+        return this.#missingPoints === 0 ? this.#endPicture() : this.#cancelPicture();
       default:
         return undefined;
     }
   }
 
-  #onAnswer({ elementId, messageNumber }: z.infer<typeof answer>): void {
-    this.#hear('pings', elementId);
-    this.#totals.answers++;
-    this.#totals.lost += Math.max(messageNumber - this.#messageNumber, 0) - 1;
-    this.#messageNumber = Math.max(this.#messageNumber, messageNumber);
+  #endPicture(): PoolEvent {
+    const missingPoints = this.#missingPoints;
+    this.restingSinceMs = this.#nowMs();
+    if (missingPoints === 0) this.pictures.complete++;
+    this.pictures.missingPoints += missingPoints;
+    return { type: 'picture', number: this.pictureNumber, missingPoints };
+  }
+
+  #cancelPicture(): PoolEvent {
+    this.restingSinceMs = this.#nowMs();
+    return { type: 'picture-cancelled', number: this.pictureNumber, percent: percentOf(this.#missingPoints) };
+  }
+
+  #onAnswer({ elementId, roundTripTimeMs }: z.infer<typeof answer>): PoolEvent | undefined {
+    this.pings.onRoundTrip(roundTripTimeMs);
+    const pause = this.#hear('pings', elementId);
+    if (pause === undefined) return undefined;
+    const tookMs = this.pings.failovers.at(-1)?.durationMs ?? 0;
+    return {
+      type: 'moved',
+      from: nameOf(pause.fromElementId),
+      to: nameOf(elementId),
+      tookMs,
+      pauseMs: pause.pauseMs,
+    };
   }
 
   #onPart(part: PicturePart): PoolEvent | undefined {
+    const { tile, elementId, startX, startY, points } = part;
     this.parts.push(part);
-    const endPoint = part.startY * tileWidth + part.startX + part.points.length;
-    this.#tileShares.set(part.tile, endPoint / (tileWidth * tileHeight));
-    this.#totals.parts++;
-    const change = this.#hear(part.tile, part.elementId);
-    if (change === undefined) return undefined;
-    return { type: 'part-moved', part: part.tile + 1, to: nameOf(part.elementId), ...change };
+    this.#tiles[tile]?.add({ type: 'data', startX, startY, points: Uint32Array.from(points) }, elementId);
+    this.pictures.parts++;
+    const pause = this.#hear(tile, elementId);
+    if (pause === undefined) return undefined;
+    return {
+      type: 'part-moved',
+      part: tile + 1,
+      from: nameOf(pause.fromElementId),
+      to: nameOf(elementId),
+      pauseMs: pause.pauseMs,
+    };
   }
 
-  /** @returns the previous element and the time since its last message, if this is another one */
-  #hear(session: SessionName, elementId: number): { from: string; pauseMs: number } | undefined {
-    const atMs = performance.now();
-    const latest = this.#heard.get(session);
-    this.#heard.set(session, { elementId, atMs });
-    if (latest === undefined || latest.elementId === elementId) return undefined;
-    const pauseMs = Math.round(atMs - latest.atMs);
-    this.#totals.longestPauseMs = Math.max(this.#totals.longestPauseMs, pauseMs);
-    return { from: nameOf(latest.elementId), pauseMs };
+  #setElement(name: SessionName, elementId: number | undefined): void {
+    const session = this.#sessions.get(name);
+    if (session === undefined) {
+      this.#sessions.set(name, { elementId, meter: new PauseMeter() });
+      return;
+    }
+    session.elementId = elementId;
+    if (elementId === undefined) session.meter.onDisconnect();
+    else session.meter.onReconnect();
+  }
+
+  #hear(name: SessionName, elementId: number): Pause | undefined {
+    const pause = this.#sessions.get(name)?.meter.onAnswer(elementId, this.#nowMs());
+    this.#longestPauseMs = Math.max(this.#longestPauseMs, pause?.pauseMs ?? 0);
+    return pause;
+  }
+
+  /** A pause that no server has ended counts too. */
+  #endSession(name: SessionName): void {
+    const pauseMs = this.#sessions.get(name)?.meter.runningPauseMs(this.#nowMs()) ?? 0;
+    this.#longestPauseMs = Math.max(this.#longestPauseMs, pauseMs);
+    this.#sessions.delete(name);
   }
 }

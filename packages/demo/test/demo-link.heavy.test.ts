@@ -106,7 +106,10 @@ test('a machine speaks only for its own elements, and cannot move the cursor of 
   });
   say(link, { type: 'change', who: 'A', phase: 'leaves', event: { type: 'kill' } });
   await until(() => expect([heard.at(-1), machines.components]).toEqual(['down', []]));
-  expect([record.killed, record.crashed]).toEqual([[], ['F ended with exit code 1: \\u{1b}[2J']]);
+  expect([record.result.killed, record.result.crashed]).toEqual([
+    [],
+    ['Server F ended with exit code 1: \\u{1b}[2J'],
+  ]);
 });
 
 const welcome = { type: 'welcome', elements: ['F', 'G'], ports: [1], pool: { transport: 'tcp' } };

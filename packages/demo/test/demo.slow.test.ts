@@ -34,7 +34,9 @@ test('the demo kills elements and a registrar, loses nothing, and leaves no proc
       { user: 'Ben', lost: 0, replyNumberGaps: 0 },
     ],
   });
-  expect(Object.keys(result).join()).toBe('event,users,takeovers,pictures,killed,crashed,visited,problems');
+  expect(Object.keys(result).join()).toBe(
+    'event,users,takeovers,pictures,killed,crashed,visited,interrupted,problems',
+  );
   expect(stdout).toMatch(/"text":"R1 started, process (\d+)","who":"R1","type":"start","pid":\1\}/);
   expect(result['takeovers']).not.toEqual([]);
   expect(result['killed']).toHaveLength(3);
@@ -74,7 +76,7 @@ test('the last screen lists the moved parts of pictures, and counts moved sessio
   await expect.poll(painter, patient).toBeDefined();
   const killed = painter()?.name ?? '';
   expect(await postDeed(url, 'kill', killed)).toEqual([204, '']);
-  await expect.poll(() => demo.stdout, patient).toMatch(new RegExp(`part \\d: ${killed} → `));
+  await expect.poll(() => demo.stdout, patient).toMatch(new RegExp(`picture where ${killed} stopped`));
   // A session that has moved is counted with its first answer from the next server, so wait until the pictures of the kill are complete.
   const interrupted = view()?.pictures?.map(({ number }) => number) ?? [];
   const areComplete = () => interrupted.every((number, at) => (view()?.pictures?.[at]?.number ?? 0) > number);
@@ -83,22 +85,22 @@ test('the last screen lists the moved parts of pictures, and counts moved sessio
   leave();
 
   const { stdout } = await demo.end();
-  expect(stdout).toMatch(new RegExp(`^sessions moved .*\\n${moved} `, 'm'));
-  expect(stdout.match(/^\S+ +\S+ +.*'s (pings|picture) +\d+ ms$/gm)).toHaveLength(Number(moved));
-  expect(stdout).toMatch(new RegExp(`^\\S+ +${killed} +part \\d of \\w+'s picture`, 'm'));
+  expect(stdout).toMatch(new RegExp(`^sessions moved +${moved}$`, 'm'));
+  expect(stdout.match(/^.*'s (pings|picture) +\w +\w +\d+ ms$/gm)).toHaveLength(Number(moved));
+  expect(stdout).toMatch(new RegExp(`^part \\d of \\w+'s picture +${killed} `, 'm'));
 }, 180_000);
 
 test('the last screen has no table of takeovers if nothing has moved', async () => {
   const demo = new CliProcess(['demo']);
   const { leave } = await watchPage(new URL(/http\S+/.exec(await demo.line('To watch'))?.[0] ?? ''));
-  await demo.line('somebody watches');
+  await demo.line('Somebody watches');
   leave();
   const { stdout } = await demo.end();
-  expect(stdout).toMatch(/^sessions moved .*\n0 /m);
-  expect(stdout).not.toContain('taken over by');
+  expect(stdout).toMatch(/^sessions moved +0$/m);
+  expect(stdout).not.toMatch(/took over|moved session/);
 }, 120_000);
 
-test('over TLS, Ctrl-C ends the demo and all its processes', async () => {
+test('over TLS, Ctrl-C ends the demo and all its processes, and prints the last screen', async () => {
   const demo = new CliProcess(['demo', '--tls']);
   await demo.line('Anna has a session');
   await demo.line('Ben has a session');
@@ -106,6 +108,16 @@ test('over TLS, Ctrl-C ends the demo and all its processes', async () => {
   demo.kill('SIGINT');
   const { code, stdout } = await demo.end();
   expect(code).toBe(ExitCode.interrupted);
+  expect(stdout).toMatch(/^Anna +[1-9][^]*\nNothing was lost\.$/m);
+  expect(processIds(stdout).filter(isRunning)).toEqual([]);
+});
+
+test('Ctrl-C while the demo starts leaves no process behind, and reports no failure', async () => {
+  const demo = new CliProcess(['demo']);
+  await demo.line('Ben started');
+  demo.kill('SIGINT');
+  const { code, stdout } = await demo.end();
+  expect([code, stdout.split('\n').at(-1)]).toEqual([ExitCode.interrupted, 'Nothing was lost.']);
   expect(processIds(stdout).filter(isRunning)).toEqual([]);
 });
 

@@ -155,12 +155,12 @@ test.skipIf(isMissing)(
     const { number, name } = await page.evaluate<{ number: number; name: string }>(killer);
     const box = page.locator(`.component[name=${name}]`);
     const guest = ['F', 'G'].includes(name) ? near : far;
-    await guest.line(`${name} killed (SIGKILL)`);
+    await guest.line(`${name} was killed (SIGKILL)`);
     const [pid = 0] = processIds(await guest.line(`${name} started`));
     await expect.poll(() => isRunning(pid), patient).toBe(false);
     await expectWholePicture(page, number);
     expect(await page.locator('.notes').innerText()).toMatch(
-      new RegExp(`Anna part \\d: ${name} → [A-I], a pause`),
+      new RegExp(`Server [A-I] continued part \\d of Anna's picture where ${name} stopped`),
     );
     await page.keyboard.press('s');
     await expect.poll(() => box.innerText(), patient).toContain('watched by R');

@@ -35,7 +35,14 @@ export type PoolEvent =
   | { readonly type: 'takeover'; readonly from: string; readonly elements: number }
   // Of a user. Parts of a picture count from 1.
   | { readonly type: 'session'; readonly element: string }
-  | { readonly type: 'moved'; readonly from: string; readonly to: string; readonly tookMs: number }
+  /** Its pings continue after a pause (pause-meter.ts). `tookMs` is only the search for the next element. */
+  | {
+      readonly type: 'moved';
+      readonly from: string;
+      readonly to: string;
+      readonly tookMs: number;
+      readonly pauseMs: number;
+    }
   | {
       readonly type: 'part-moved';
       readonly part: number;
@@ -44,6 +51,16 @@ export type PoolEvent =
       readonly pauseMs: number;
     }
   | { readonly type: 'picture'; readonly number: number; readonly missingPoints: number }
+  /** The user has left in order, and no longer wants the rest. */
+  | { readonly type: 'picture-cancelled'; readonly number: number; readonly percent: number }
+  /** The user has died while it waited for the rest. */
+  | {
+      readonly type: 'picture-lost';
+      readonly number: number;
+      readonly percent: number;
+      readonly missingPoints: number;
+    }
+  | { readonly type: 'pings-lost'; readonly count: number }
   // Of a machine of the demo
   | { readonly type: 'joined' | 'left' | 'lost'; readonly elements: readonly string[] }
   // Of a host in a test world
@@ -52,7 +69,7 @@ export type PoolEvent =
       readonly change: 'cut' | 'cut-one-way' | 'healed';
       readonly hosts: readonly string[];
     }
-  /** A finished sentence from elsewhere, such as the fault of a test or the rejection of a deed. */
+  /** A finished sentence from elsewhere, such as the fault of a test. */
   | { readonly type: 'remark'; readonly mood: Mood; readonly text: string };
 
 const keptNotes = 300;
@@ -77,7 +94,17 @@ export class EventLog {
   }
 }
 
-const badNews = new Set<PoolEvent['type']>(['kill', 'unplug', 'hang', 'exit', 'silent', 'peer-down', 'lost']);
+const badNews = new Set<PoolEvent['type']>([
+  'kill',
+  'unplug',
+  'hang',
+  'exit',
+  'silent',
+  'peer-down',
+  'lost',
+  'picture-lost',
+  'pings-lost',
+]);
 const plainNews = new Set<PoolEvent['type']>([
   'drain',
   'removed',
@@ -85,6 +112,7 @@ const plainNews = new Set<PoolEvent['type']>([
   'no-registrar',
   'state',
   'left',
+  'picture-cancelled',
   'link',
 ]);
 

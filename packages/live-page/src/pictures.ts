@@ -8,6 +8,7 @@ export const rows = 2;
 /** Of a tile, in points. */
 export const tileWidth = 108;
 export const tileHeight = 72;
+export const picturePoints = columns * rows * tileWidth * tileHeight;
 /** How long a user looks at a complete picture before it asks for the next one. */
 const restMs = 1_500;
 /** A user begins its picture while the other user's picture is between these shares of complete. */
@@ -31,6 +32,11 @@ export function mayBeginPicture(restedMs: number, otherShare: number | undefined
 /** Whether another server would visibly continue a tile of which this share has arrived. */
 export function isMidTile(share: number): boolean {
   return share > 0 && share < nearlyCompleteShare;
+}
+
+/** How much of a picture has arrived. It is rounded down, so that only a complete picture has 100. */
+export function percentOf(missingPoints: number): number {
+  return Math.floor((100 * (picturePoints - missingPoints)) / picturePoints);
 }
 
 /** Places worth a look, as the corners of a picture: re, im, re, im. */

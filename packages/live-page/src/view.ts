@@ -3,7 +3,7 @@ import type { PoolEvent } from './events.ts';
 
 /**
  * What the page shows of a pool, whoever runs it: the page itself, processes on this computer, or a network.
- * Commands send it to the page as JSON. wording.ts has the words for it, and view-json.ts the form that other programs read.
+ * Commands send it to the page as JSON. wording.ts and sentences.ts have the words for it, and view-json.ts the form that other programs read.
  */
 export interface PoolView {
   /** Since the source began. */
@@ -17,6 +17,12 @@ export interface PoolView {
   readonly totals: readonly Total[];
   /** What the users of the demo are getting. */
   readonly pictures?: readonly PictureView[];
+  /** What visitors can do here at all. Undefined where they only watch. */
+  readonly verbs?: readonly Verb[];
+  /** Of the demo. */
+  readonly phase?: 'starting' | 'running' | 'ending' | 'ended';
+  /** Of a network, while no registrar confirms the list of servers: its age, or `never` if there is no list yet. */
+  readonly oldList?: { readonly ageMs: number } | 'never';
 }
 
 export type Total =
@@ -34,6 +40,7 @@ type Counted =
   // In the live page and the demo
   | 'parts'
   | 'answered-pings'
+  | 'waiting-pings'
   | 'lost-pings'
   | 'pictures'
   | 'lost-points'
@@ -51,7 +58,7 @@ export type Activity =
       readonly listed?: number;
       readonly address?: string;
     }
-  | { readonly type: 'silent'; readonly address: string }
+  | { readonly type: 'asked' | 'silent'; readonly address: string }
   // Of a server
   | { readonly type: 'serves'; readonly sessions: number; readonly home: string | undefined }
   | { readonly type: 'deregistered' }
@@ -90,6 +97,8 @@ export interface ComponentView {
   readonly kind: 'registrar' | 'element' | 'user';
   readonly activity: Activity;
   readonly state: 'works' | 'hangs' | 'off';
+  /** Of an element in a real network that no registrar vouches for now: how long ago one did. */
+  readonly ageMs?: number;
   /** Of an element, from 0 to 1. */
   readonly load?: number;
   /** Of an element that paints pictures: it has sent the beginning of a tile, and is not about to finish it. */

@@ -1,101 +1,10 @@
-// The words for events, components and totals: on the live page, in the demo, on the dashboard and in `top`.
-import type { Cause, PoolEvent, RemovalReason } from './events.ts';
-import type { Activity, ComponentView, Total, Verb } from './view.ts';
+// The words for components and totals: on the live page, in the demo, on the dashboard and in `top`.
+import type { Activity, ComponentView, PoolView, Total, Verb } from './view.ts';
 
 /** People read the manual's words: client, server, registrar. The texts in JSON for programs have the RFCs' terms. */
 export type Wording = 'manual' | 'rfc';
 
 export const nouns = { registrar: 'registrar', element: 'server', user: 'client' } as const;
-
-const deeds: Readonly<Record<Verb, string>> = {
-  start: 'started',
-  kill: 'killed (SIGKILL)',
-  unplug: 'lost its network',
-  hang: 'hangs',
-  wake: 'works again',
-  drain: 'leaves (SIGTERM)',
-};
-
-const removalReasons: Readonly<Record<RemovalReason, string>> = {
-  deregistered: 'it has said goodbye',
-  expired: 'it has not renewed its registration',
-  'keep-alive-unanswered': 'it does not answer its registrar',
-  'association-lost': 'its registrar has lost the connection to it',
-  'adoption-failed': 'its new registrar cannot reach it',
-  reported: 'clients cannot reach it',
-  denied: 'the access rules exclude it',
-  'removed-by-home': 'its registrar has removed it',
-  unlisted: 'its registrar does not list it',
-  'unreachable-from-here': 'a registrar cannot reach it',
-};
-
-const linkChanges = {
-  cut: 'is cut off from',
-  'cut-one-way': 'cannot send to',
-  healed: 'is connected again to',
-} as const;
-
-/** What follows the name of the component. */
-export function sentenceOf(event: PoolEvent, wording: Wording = 'manual'): string {
-  const newHome = { manual: 'is now watched by', rfc: 'has its home at' }[wording];
-  switch (event.type) {
-    case 'exit': {
-      const { exitCode, why } = event;
-      const end = exitCode === null ? 'was killed by somebody else' : `ended with exit code ${exitCode}`;
-      return end + optional(': ', why);
-    }
-    case 'registered':
-      return `joined ${event.pool ?? 'the pool'}${optional(' at ', event.home)}`;
-    case 'removed': {
-      const reason = event.reason && { manual: removalReasons[event.reason], rfc: event.reason }[wording];
-      return `is no longer in ${event.pool ?? 'the pool'}${optional(': ', reason)}`;
-    }
-    case 'new-home':
-      return `${newHome} ${event.home ?? 'another registrar'}`;
-    case 'adopted':
-      return `${newHome} ${event.home}, ${event.afterMs} ms after the end of ${event.from}`;
-    case 'no-registrar':
-      return 'looks for a registrar';
-    case 'state':
-      return `is ${event.state}${event.reason ? `: ${event.reason}` : ''}`;
-    case 'silent':
-      return 'does not answer';
-    case 'answers':
-      return 'answers again';
-    case 'peer-down':
-      return `lost registrar ${event.peer}`;
-    case 'takeover':
-      return `took over ${counted(event.elements, { manual: 'server', rfc: 'element' }[wording])} of ${event.from}`;
-    case 'session':
-      return `has a session with ${event.element}`;
-    case 'moved':
-      return `moved from ${event.from} to ${event.to} within ${Math.round(event.tookMs)} ms`;
-    case 'part-moved':
-      return `part ${event.part}: ${event.from} → ${event.to}, a pause of ${Math.round(event.pauseMs)} ms`;
-    case 'picture':
-      return `picture ${event.number} complete, ${counted(event.missingPoints, 'point')} missing`;
-    case 'joined':
-      return `joined the demo with ${event.elements.join(' and ')}`;
-    case 'left':
-      return `left the demo with ${event.elements.join(' and ')}`;
-    case 'lost':
-      return `no longer answers, and is gone with ${event.elements.join(' and ')}`;
-    case 'link':
-      return `${linkChanges[event.change]} ${event.hosts.join(', ')}`;
-    case 'remark':
-      return event.text;
-    default:
-      return (
-        deeds[event.type] + optional(', process ', event.pid) + optional(', ', causeText(event, wording))
-      );
-  }
-}
-
-/** Why the demo has done something to a component. */
-export function causeText({ why, watched }: Cause, wording: Wording): string | undefined {
-  if (watched === undefined) return why;
-  return `${{ manual: 'while it watches', rfc: 'the home of' }[wording]} ${watched.join(', ')}`;
-}
 
 /** A few words on what a component does, for its box on the map. */
 export function activityText(activity: Activity, wording: Wording = 'manual'): string {
@@ -108,6 +17,8 @@ export function activityText(activity: Activity, wording: Wording = 'manual'): s
       if (listed === undefined) return `${at}watches ${counted(watched, 'server')}`;
       return `${at}lists ${counted(listed, 'server')}, watches ${watched}`;
     }
+    case 'asked':
+      return `${activity.address} has not answered yet`;
     case 'silent':
       return `${activity.address} does not answer`;
     case 'serves': {
@@ -166,6 +77,7 @@ const totalWords: Readonly<Record<Total['of'], TotalWords>> = {
   'first-expiry': { name: 'first certificate expiry' },
   parts: { name: 'answers', singular: 'answer' },
   'answered-pings': { name: 'pings answered', singular: 'ping answered', rfc: 'answers' },
+  'waiting-pings': { name: 'pings waiting', singular: 'ping waiting' },
   'lost-pings': { name: 'pings lost', singular: 'ping lost', rfc: 'lost' },
   pictures: { name: 'pictures', singular: 'picture' },
   'lost-points': { name: 'points lost', singular: 'point lost' },
@@ -194,11 +106,31 @@ export function totalValue(total: Total): string {
   return 'text' in total ? total.text : String(total.count);
 }
 
+/** Tells what a visitor can do to a component. Unplugging depends on the transport. */
+export function controlsText(verbs: readonly Verb[]): string {
+  const unplug = verbs.includes('unplug') ? 'unplug it from the network, ' : '';
+  return `Select a box to kill it, ${unplug}hang (freeze) it, or drain it (an orderly exit).`;
+}
+
+/** `15 s`, `3 min` or `2 h`. */
+export function ageText(ageMs: number): string {
+  const seconds = Math.round(ageMs / 1_000);
+  if (seconds < 120) return `${seconds} s`;
+  return seconds < 7_200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3_600)} h`;
+}
+
+/** Warns that the servers of a network may have changed; undefined while a registrar lists them. */
+export function oldListText({ oldList }: PoolView): string | undefined {
+  if (oldList === undefined) return undefined;
+  if (oldList === 'never') return 'No registrar has listed the servers yet.';
+  return `No registrar lists the servers now. They are shown as they were ${ageText(oldList.ageMs)} ago.`;
+}
+
 /** `1 session`, `2 sessions`. */
 export function counted(count: number, thing: string): string {
   return `${count} ${thing}${count === 1 ? '' : 's'}`;
 }
 
-function optional(before: string, value: string | number | undefined): string {
+export function optional(before: string, value: string | number | undefined): string {
   return value === undefined ? '' : `${before}${value}`;
 }

@@ -36,9 +36,9 @@ const factsOfMoment = [
   'Registrar R1off',
   'Server Aoff',
   'Server Bhangs',
-  '4.00 A killed (SIGKILL)',
-  '6.00 B hangs',
-  '8.00 R1 killed (SIGKILL)',
+  '4.00 Server A was killed (SIGKILL)',
+  '6.00 Server B hangs',
+  '8.00 Registrar R1 was killed (SIGKILL)',
 ];
 
 const status = (text: string) => ({ type: 'status', text }) as const;
@@ -70,14 +70,14 @@ describe.skipIf(isMissing)('the live page', () => {
   test('keys do everything that can be done to a component, and play', async () => {
     const page = await open('#seed=2&at=3');
     for (const [keys, title, detail] of [
-      ['3', 'Registrar R1', 'off'],
       ['d', 'Server A', 'has left the pool'],
       ['ArrowRight k', 'Server B', 'off'],
       ['s', 'Server B', 'session'],
-      ['ArrowRight u', 'Server C', 'off'],
+      ['ArrowRight u', 'Server C', 'unplugged'],
       ['ArrowRight h', 'Server D', 'hangs'],
       ['h', 'Server D', 'session'],
       ['ArrowDown k', 'Ben', 'off'],
+      ['ArrowRight k', 'Registrar R1', 'off'],
       ['5', 'Registrar R1', 'lists'],
     ] as const) {
       for (const key of keys.split(' ')) await page.keyboard.press(key);
@@ -113,8 +113,8 @@ describe.skipIf(isMissing)('the live page', () => {
       const page = await open(moment, { colorScheme, viewport: { width, height: 900 } });
       const content = await contentOf(page);
       expect(content.split('\n')).toEqual(expect.arrayContaining(factsOfMoment));
-      expect(content).toMatch(/R[23] lost registrar R1/);
-      expect(content).toMatch(/part \d: B → [C-F], a pause of \d+ ms/);
+      expect(content).toMatch(/R[23] lost contact with R1/);
+      expect(content).toMatch(/Server [C-F] continued part \d of \w+'s picture where B stopped/);
       expect(content).toBe(await contentOf(await open(moment)));
       expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
       expect(await page.title()).toBe('RSerPool live: a simulated pool');
@@ -217,10 +217,10 @@ describe.skipIf(isMissing)('the live page', () => {
     await page.keyboard.press('k');
     await expect.poll(() => anna.textContent(), patient).toContain('off');
     await page.keyboard.press('5');
-    await expect.poll(() => page.locator('.notes').textContent(), patient).toContain('Anna is tired');
+    await expect.poll(() => page.locator('.last-action').textContent(), patient).toContain('Anna is tired');
     expect(await page.getByLabel('Time in seconds').count()).toBe(0);
     command.disconnect();
-    await expect.poll(() => page.locator('[role=status]').textContent(), patient).toContain('trying again');
+    await expect.poll(() => page.locator('[role=status]').textContent(), patient).toContain('keeps trying');
     await expect.poll(() => page.locator('[role=status]').textContent(), patient).toBe('');
   });
 
@@ -374,7 +374,15 @@ async function serveView(
 ): Promise<{ readonly url: string; readonly disconnect: () => void }> {
   const watching = new Set<ServerResponse>();
   const send = (): void => {
-    const view: PoolView = { nowMs: 1, components, unfit, notes: [], totals: [] };
+    const ofDemo = { phase: 'running', verbs: ['start', 'kill'] } as const;
+    const view: PoolView = {
+      nowMs: 1,
+      components,
+      unfit,
+      notes: [],
+      totals: [],
+      ...(source === 'processes' && ofDemo),
+    };
     for (const response of watching) response.write(`data: ${JSON.stringify(view)}\n\n`);
   };
   const html = readFileSync(fileURLToPath(address), 'utf8');
@@ -399,7 +407,9 @@ async function serveView(
     else response.writeHead(404).end();
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const timer = setInterval(send, 1_000); // or the page would call the view old
   onTestFinished(() => {
+    clearInterval(timer);
     server.closeAllConnections();
     server.close();
   });

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { longestMs, momentFromHash, momentToHash } from '../src/scene/action.ts';
+import { linkFromHash } from '../src/scene/action.ts';
 import type { Action } from '../src/scene/action.ts';
 import { viewOf } from '../src/scene/scene-view.ts';
 import { Scene } from '../src/scene/scene.ts';
-import { sentenceOf } from '../src/wording.ts';
+import { sentenceOf } from '../src/sentences.ts';
 import { stories } from '../src/page/stories.ts';
 
 test('one failure after the other, and the users get whole pictures', () => {
@@ -48,10 +48,10 @@ test('killing the busiest server moves a part of a picture, whenever the visitor
     const killedAtMs = scene.nowMs;
     const killed = play('Kill the busiest server');
     watch(3_000);
-    const texts = scene.log.notes
-      .filter(({ atMs }) => atMs > killedAtMs)
-      .map(({ event }) => sentenceOf(event));
-    expect(texts.join('\n'), `at ${killedAtMs} ms`).toMatch(new RegExp(`part \\d: ${killed} → `));
+    const texts = scene.log.notes.filter(({ atMs }) => atMs > killedAtMs).map(sentenceOf);
+    expect(texts.join('\n'), `at ${killedAtMs} ms`).toMatch(
+      new RegExp(`continued part \\d .* where ${killed} stopped`),
+    );
     play('Start everything');
     watch(pauseMs);
   }
@@ -120,19 +120,43 @@ test('a server that a registrar counts names that registrar, also before its fir
   }
 });
 
-test('a link holds the moment, and what is wrong in one does no harm', () => {
-  const moment = {
-    seed: 3,
-    timeMs: 12_500,
-    actions: [
-      { atMs: 3_250, verb: 'kill', who: 'A' } as const,
-      { atMs: 9_000, verb: 'start', who: 'A' } as const,
-    ],
-  };
-  const hash = momentToHash(moment);
-  expect(hash).toBe('seed=3&at=12.5&do=kill-A-3.25,start-A-9');
-  expect(momentFromHash(`#${hash}`)).toEqual(moment);
-  expect(momentFromHash('')).toEqual({ seed: 1, timeMs: 0, actions: [] });
-  expect(momentFromHash('#seed=x&at=-1&do=eat-A-1,kill-Z-1,kill-A-x,kill')).toEqual(momentFromHash(''));
-  expect(momentFromHash('#at=1e99').timeMs).toBe(longestMs);
+/** @param hash as in a link */
+const sceneAt = (hash: string): Scene => new Scene(linkFromHash(hash).moment);
+const boxOf = (scene: Scene, name: string) =>
+  scene.view.components.find((component) => component.name === name);
+
+test('a drained server starts again, without a note of a kill', () => {
+  const scene = sceneAt('at=2&do=drain-A-1,start-A-2.5');
+  expect(stories.at(-1)?.deeds(scene.view)).toEqual([{ verb: 'start', who: 'A' }]);
+  scene.advanceTo(4_000);
+  expect(boxOf(scene, 'A')?.home).toMatch(/^R\d$/);
+  expect(scene.log.notes.map(sentenceOf).join()).not.toContain('killed');
+});
+
+test('a server is not watched by a registrar that is off, unplugged or hangs', () => {
+  const { components } = sceneAt('at=1&do=kill-R1-1,unplug-R2-1,hang-R3-1').view;
+  expect(components.slice(0, 3).map(({ activity }) => activity.type)).toEqual(['off', 'unplugged', 'hangs']);
+  for (const { activity, home } of components.filter(({ kind }) => kind === 'element'))
+    expect([activity, home]).toMatchObject([{ type: 'serves', home: undefined }, undefined]);
+});
+
+test('the rest of the picture of a killed client counts as lost', () => {
+  const scene = sceneAt('at=1&do=kill-Anna-1');
+  const missing = scene.pictures
+    .get('Anna')
+    ?.tiles.reduce((sum, { picture }) => sum + picture.missingPoints, 0);
+  expect(missing).toBeGreaterThan(0);
+  expect(scene.view.totals).toContainEqual({ of: 'lost-points', count: missing });
+  expect(scene.log.notes.map(sentenceOf).at(-1)).toMatch(/^Anna lost picture 1 at \d+ %/);
+});
+
+test('while all servers are off the longest pause grows, and it stays when the same server returns', () => {
+  const kills = Array.from('ABCDEF', (name) => `kill-${name}-1`).join();
+  const scene = sceneAt(`at=6&do=${kills},start-A-6`);
+  expect(scene.longestPauseMs).toBeGreaterThanOrEqual(5_000);
+  scene.advanceTo(14_000);
+  expect(scene.log.notes.map(sentenceOf).join()).toMatch(
+    /Server A continued [^,]* where it had stopped, after a pause of \d{4,} ms/,
+  );
+  expect(scene.totals.missingPoints).toBe(0);
 });

@@ -1,92 +1,247 @@
 import { expect, test } from 'vitest';
 import { type Mood, moodOf, type PoolEvent, type RemovalReason } from '../src/events.ts';
-import type { Activity, Total } from '../src/view.ts';
-import { activityText, sentenceOf, titleOf, totalLabel, totalName, totalValue } from '../src/wording.ts';
+import { actionSentence, sentenceOf } from '../src/sentences.ts';
+import { eventText } from '../src/view-json.ts';
+import type { Activity, Total, Verb } from '../src/view.ts';
+import { activityText, controlsText, titleOf, totalLabel, totalName, totalValue } from '../src/wording.ts';
 
-// Each table is a record, so that a new kind does not compile without a row. A row has a text for JSON only if that differs.
+// Each table is a record, so that a new kind does not compile without a row.
 
-const events: Record<PoolEvent['type'], [event: object, mood: Mood, text: string, json?: string][]> = {
+// The texts for JSON follow the name of the component.
+const events: Record<
+  PoolEvent['type'],
+  [who: string, event: object, mood: Mood, text: string, json: string][]
+> = {
   start: [
-    [{}, 'good', 'started'],
-    [{ pid: 7 }, 'good', 'started, process 7'],
+    ['Anna', {}, 'good', 'Anna started', 'started'],
+    ['R1', { pid: 7 }, 'good', 'Registrar R1 started as process 7', 'started, process 7'],
   ],
   kill: [
-    [{}, 'bad', 'killed (SIGKILL)'],
-    [{ why: 'while it serves Anna' }, 'bad', 'killed (SIGKILL), while it serves Anna'],
+    ['A', {}, 'bad', 'Server A was killed (SIGKILL)', 'killed (SIGKILL)'],
     [
+      'A',
+      { why: 'while it serves Anna' },
+      'bad',
+      'Server A was killed (SIGKILL) while it serves Anna',
+      'killed (SIGKILL), while it serves Anna',
+    ],
+    [
+      'R1',
       { watched: ['A', 'B'] },
       'bad',
-      'killed (SIGKILL), while it watches A, B',
+      'Registrar R1 was killed (SIGKILL) while it watches A and B',
       'killed (SIGKILL), the home of A, B',
     ],
   ],
-  unplug: [[{}, 'bad', 'lost its network']],
-  hang: [[{}, 'bad', 'hangs']],
-  wake: [[{}, 'good', 'works again']],
-  drain: [[{}, 'plain', 'leaves (SIGTERM)']],
+  unplug: [['A', {}, 'bad', 'Server A was unplugged from the network', 'lost its network']],
+  hang: [['A', {}, 'bad', 'Server A hangs', 'hangs']],
+  wake: [['A', {}, 'good', 'Server A works again', 'works again']],
+  drain: [['A', {}, 'plain', 'Server A was drained, and leaves in order', 'leaves (SIGTERM)']],
   exit: [
-    [{ exitCode: null }, 'bad', 'was killed by somebody else'],
-    [{ exitCode: 1, why: 'no memory' }, 'bad', 'ended with exit code 1: no memory'],
+    ['A', { exitCode: null }, 'bad', 'Server A was killed by somebody else', 'was killed by somebody else'],
+    [
+      'A',
+      { exitCode: 1, why: 'no memory' },
+      'bad',
+      'Server A ended with exit code 1: no memory',
+      'ended with exit code 1: no memory',
+    ],
   ],
   registered: [
-    [{ home: undefined }, 'good', 'joined the pool'],
-    [{ pool: 'element', home: 'R1' }, 'good', 'joined element at R1'],
-  ],
-  removed: [[{ pool: 'orders' }, 'plain', 'is no longer in orders']],
-  'new-home': [
-    [{ home: 'R2' }, 'plain', 'is now watched by R2', 'has its home at R2'],
+    ['A', { home: undefined }, 'good', 'Server A joined the pool', 'joined the pool'],
     [
+      'A',
+      { pool: 'element', home: 'R1' },
+      'good',
+      'Server A joined element at registrar R1',
+      'joined element at R1',
+    ],
+  ],
+  removed: [['A', { pool: 'orders' }, 'plain', 'Server A is no longer in orders', 'is no longer in orders']],
+  'new-home': [
+    ['A', { home: 'R2' }, 'plain', 'Server A is now watched by R2', 'has its home at R2'],
+    [
+      'A',
       { home: undefined },
       'plain',
-      'is now watched by another registrar',
+      'Server A is now watched by another registrar',
       'has its home at another registrar',
     ],
   ],
   adopted: [
     [
+      'A',
       { home: 'R2', from: 'R1', afterMs: 5 },
       'good',
-      'is now watched by R2, 5 ms after the end of R1',
+      'Server A is now watched by R2, 5 ms after R1 stopped',
       'has its home at R2, 5 ms after the end of R1',
     ],
   ],
-  'no-registrar': [[{}, 'plain', 'looks for a registrar']],
+  'no-registrar': [['A', {}, 'plain', 'Server A looks for a registrar', 'looks for a registrar']],
   state: [
-    [{ state: 'serving', reason: '' }, 'plain', 'is serving'],
-    [{ state: 'sick', reason: 'association-lost' }, 'bad', 'is sick: association-lost'],
+    ['A', { state: 'serving', reason: '' }, 'plain', 'Server A is serving', 'is serving'],
+    [
+      'A',
+      { state: 'sick', reason: 'association-lost' },
+      'bad',
+      'Server A is sick: association-lost',
+      'is sick: association-lost',
+    ],
   ],
-  silent: [[{}, 'bad', 'does not answer']],
-  answers: [[{}, 'good', 'answers again']],
-  'peer-down': [[{ peer: 'R1' }, 'bad', 'lost registrar R1']],
+  silent: [['R12', {}, 'bad', 'Registrar R12 does not answer', 'does not answer']],
+  answers: [['R1', {}, 'good', 'Registrar R1 answers again', 'answers again']],
+  'peer-down': [['R2', { peer: 'R1' }, 'bad', 'Registrar R2 lost contact with R1', 'lost registrar R1']],
   takeover: [
-    [{ from: 'R1', elements: 1 }, 'good', 'took over 1 server of R1', 'took over 1 element of R1'],
-    [{ from: 'R1', elements: 2 }, 'good', 'took over 2 servers of R1', 'took over 2 elements of R1'],
+    [
+      'R2',
+      { from: 'R1', elements: 1 },
+      'good',
+      'Registrar R2 took over 1 server from R1',
+      'took over 1 element of R1',
+    ],
+    [
+      'R2',
+      { from: 'R1', elements: 2 },
+      'good',
+      'Registrar R2 took over 2 servers from R1',
+      'took over 2 elements of R1',
+    ],
   ],
-  session: [[{ element: 'A' }, 'good', 'has a session with A']],
-  moved: [[{ from: 'A', to: 'B', tookMs: 11.6 }, 'good', 'moved from A to B within 12 ms']],
+  session: [['Ben', { element: 'A' }, 'good', 'Ben has a session with server A', 'has a session with A']],
+  moved: [
+    [
+      'Ben',
+      { from: 'A', to: 'B', tookMs: 16, pauseMs: 916 },
+      'good',
+      "Server B continued Ben's pings where A stopped, after a pause of 916 ms",
+      'moved from A to B within 916 ms',
+    ],
+  ],
   'part-moved': [
-    [{ part: 5, from: 'A', to: 'E', pauseMs: 300.2 }, 'good', 'part 5: A → E, a pause of 300 ms'],
+    [
+      'Ben',
+      { part: 5, from: 'A', to: 'E', pauseMs: 185 },
+      'good',
+      "Server E continued part 5 of Ben's picture where A stopped, after a pause of 185 ms",
+      'part 5: A → E, a pause of 185 ms',
+    ],
   ],
   picture: [
-    [{ number: 2, missingPoints: 0 }, 'plain', 'picture 2 complete, 0 points missing'],
-    [{ number: 2, missingPoints: 1 }, 'bad', 'picture 2 complete, 1 point missing'],
+    [
+      'Ben',
+      { number: 2, missingPoints: 0 },
+      'plain',
+      "Ben's picture 2 is complete",
+      'picture 2 complete, 0 points missing',
+    ],
+    [
+      'Ben',
+      { number: 2, missingPoints: 1 },
+      'bad',
+      "Ben's picture 2 ended with 1 point missing",
+      'picture 2 ended, 1 point missing',
+    ],
   ],
-  joined: [[{ elements: ['F', 'G'] }, 'good', 'joined the demo with F and G']],
-  left: [[{ elements: ['F', 'G'] }, 'plain', 'left the demo with F and G']],
-  lost: [[{ elements: ['F', 'G'] }, 'bad', 'no longer answers, and is gone with F and G']],
+  'picture-cancelled': [
+    [
+      'Ben',
+      { number: 2, percent: 38 },
+      'plain',
+      'Ben cancelled picture 2 at 38 %',
+      'cancelled picture 2 at 38 %',
+    ],
+  ],
+  'picture-lost': [
+    [
+      'Ben',
+      { number: 2, percent: 99, missingPoints: 1 },
+      'bad',
+      'Ben lost picture 2 at 99 %, with 1 point still to come',
+      'lost picture 2 at 99 %, with 1 point still to come',
+    ],
+  ],
+  'pings-lost': [
+    [
+      'Ben',
+      { count: 3 },
+      'bad',
+      'Ben lost 3 pings that had no answer yet',
+      'lost 3 pings that had no answer yet',
+    ],
+  ],
+  joined: [
+    [
+      '::1',
+      { elements: ['F', 'G'] },
+      'good',
+      'Machine ::1 joined the demo with F and G',
+      'joined the demo with F and G',
+    ],
+  ],
+  left: [
+    [
+      '::1',
+      { elements: ['F', 'G'] },
+      'plain',
+      'Machine ::1 left the demo with F and G',
+      'left the demo with F and G',
+    ],
+  ],
+  lost: [
+    [
+      '::1',
+      { elements: ['F', 'G'] },
+      'bad',
+      'Machine ::1 no longer answers, and is gone with F and G',
+      'no longer answers, and is gone with F and G',
+    ],
+  ],
   link: [
-    [{ change: 'cut', hosts: ['r1', 'e2'] }, 'plain', 'is cut off from r1, e2'],
-    [{ change: 'cut-one-way', hosts: ['r1'] }, 'plain', 'cannot send to r1'],
-    [{ change: 'healed', hosts: ['r1'] }, 'plain', 'is connected again to r1'],
+    [
+      'e1',
+      { change: 'cut', hosts: ['r1', 'e2'] },
+      'plain',
+      'e1 is cut off from r1, e2',
+      'is cut off from r1, e2',
+    ],
+    ['e1', { change: 'cut-one-way', hosts: ['r1'] }, 'plain', 'e1 cannot send to r1', 'cannot send to r1'],
+    [
+      'e1',
+      { change: 'healed', hosts: ['r1'] },
+      'plain',
+      'e1 is connected again to r1',
+      'is connected again to r1',
+    ],
   ],
-  remark: [[{ mood: 'bad', text: 'has its home at 1234567' }, 'bad', 'has its home at 1234567']],
+  remark: [
+    [
+      'e1',
+      { mood: 'bad', text: 'has its home at 1234567' },
+      'bad',
+      'e1 has its home at 1234567',
+      'has its home at 1234567',
+    ],
+  ],
 };
 
 test.each(Object.entries(events))('the sentences of the event %s', (type, rows) => {
-  for (const [fields, mood, text, json = text] of rows) {
+  for (const [who, fields, mood, text, json] of rows) {
     const event = { type, ...fields } as PoolEvent;
-    expect([moodOf(event), sentenceOf(event), sentenceOf(event, 'rfc')]).toEqual([mood, text, json]);
+    expect([moodOf(event), sentenceOf({ who, event }), eventText(event)]).toEqual([mood, text, json]);
   }
+});
+
+test.each([
+  ['kill A', 'Server A was killed'],
+  ['start A,start B,start R1,wake Anna', 'A, B and R1 were started; Anna was brought back'],
+])('the action %s reads "%s"', (action, text) => {
+  const deeds = action.split(',').map((deed) => deed.split(' ') as [Verb, string]);
+  expect(actionSentence(deeds.map(([verb, who]) => ({ verb, who })))).toBe(text);
+});
+
+test('the legend offers unplugging only where it is possible', () => {
+  expect(controlsText(['kill', 'unplug'])).toContain('unplug');
+  expect(controlsText(['kill'])).not.toContain('unplug');
 });
 
 const removals: Record<RemovalReason, string> = {
@@ -104,9 +259,11 @@ const removals: Record<RemovalReason, string> = {
 
 test.each(Object.entries(removals))('the removal %s is explained, and JSON has its code', (reason, text) => {
   const event = { type: 'removed', reason: reason as RemovalReason } as const;
-  expect(sentenceOf(event)).toBe(`is no longer in the pool: ${text}`);
-  expect(sentenceOf({ ...event, pool: 'orders' })).toBe(`is no longer in orders: ${text}`);
-  expect(sentenceOf(event, 'rfc')).toBe(`is no longer in the pool: ${reason}`);
+  expect(sentenceOf({ who: 'A', event })).toBe(`Server A is no longer in the pool: ${text}`);
+  expect(sentenceOf({ who: 'e1', title: '0xe1', event: { ...event, pool: 'orders' } })).toBe(
+    `Server 0xe1 is no longer in orders: ${text}`,
+  );
+  expect(eventText(event)).toBe(`is no longer in the pool: ${reason}`);
 });
 
 const activities: Record<Activity['type'], [activity: object, text: string, json?: string][]> = {
@@ -119,6 +276,7 @@ const activities: Record<Activity['type'], [activity: object, text: string, json
     [{ listed: 2, watched: 1 }, 'lists 2 servers, watches 1', 'knows 2, home of 1'],
     [{ address: '10.0.0.1:9901', watched: 1 }, '10.0.0.1:9901, watches 1 server', '10.0.0.1:9901, home of 1'],
   ],
+  asked: [[{ address: '10.0.0.1:9901' }, '10.0.0.1:9901 has not answered yet']],
   silent: [[{ address: '10.0.0.1:9901' }, '10.0.0.1:9901 does not answer']],
   serves: [
     [{ sessions: 1, home: 'R1' }, '1 session, watched by R1', '1 session, home R1'],

@@ -1,4 +1,5 @@
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createRequire } from 'node:module';
@@ -33,6 +34,7 @@ export interface LivePage {
   readonly url: string;
   /** Browsers that show the page now. */
   readonly viewerCount: number;
+  /** Sends a last view, and stops serving. */
   close(): Promise<void>;
 }
 
@@ -42,6 +44,8 @@ const deedSchema = z.object({
 });
 /** A deed that a page sends, as JSON. */
 const maxDeedBytes = 1_000;
+/** A browser that does not read misses the last view after this time. */
+const lastViewLimitMs = 1_000;
 
 function livePageFile(): string {
   return createRequire(import.meta.url).resolve('#live.html');
@@ -96,9 +100,10 @@ export async function serveLivePage(options: LivePageOptions): Promise<LivePage>
     get viewerCount(): number {
       return [...streams.values()].reduce((sum, { size }) => sum + size, 0);
     },
-    close(): Promise<void> {
+    async close(): Promise<void> {
       clearInterval(timer);
-      return server.close();
+      await Promise.all(Array.from(streams.values(), (viewers) => viewers.end()));
+      await server.close();
     },
   };
 }
@@ -115,7 +120,13 @@ function pageFor(source: string): { readonly answer: HttpAnswer; readonly policy
     }).join(' ');
   const rules = [
     ...["default-src 'none'", `script-src ${hashes('script')}`, `style-src ${hashes('style')}`],
-    ...["connect-src 'self'", "base-uri 'none'", "form-action 'none'", "frame-ancestors 'none'"],
+    ...[
+      "connect-src 'self'",
+      'img-src data:',
+      "base-uri 'none'",
+      "form-action 'none'",
+      "frame-ancestors 'none'",
+    ],
   ];
   return {
     answer: { status: 200, contentType: 'text/html; charset=utf-8', body },
@@ -190,6 +201,15 @@ class Viewers {
       const responses = ready.flatMap(([response, view]) => (view === previous ? response : []));
       this.#send(responses, previous);
     }
+  }
+
+  async end(): Promise<void> {
+    const signal = AbortSignal.timeout(lastViewLimitMs);
+    const endings = Array.from(this.#responses, ([response, previous]) => {
+      this.#send([response], previous);
+      return once(response.end(), 'close', { signal });
+    });
+    await Promise.allSettled(endings);
   }
 
   #send(responses: readonly ServerResponse[], previous: PoolView | undefined): void {

@@ -144,6 +144,13 @@ test('each view is made knowing the previous one of the same browser', async () 
   }
 });
 
+test('a browser gets the last view when the page is closed', async () => {
+  const received = text(await ask(`/views?token=${token}`));
+  title = 'last';
+  await page.close();
+  expect((await received).split('data: ').at(-1)).toContain('"last"');
+});
+
 test('a browser that does not read gets the latest view later, and not all that it has missed', async () => {
   const response = await ask(`/events?token=${token}`);
   expect(page.viewerCount).toBe(1);

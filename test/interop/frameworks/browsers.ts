@@ -14,8 +14,8 @@ const programNames = {
   chromium: ['chromium', 'chromium-browser', 'google-chrome'],
   firefox: ['firefox-esr', 'firefox'],
 };
-type BrowserName = keyof typeof programNames;
-const browserNames = Object.keys(programNames) as BrowserName[];
+export type BrowserName = keyof typeof programNames;
+export const browserNames = Object.keys(programNames) as BrowserName[];
 
 function pathOf(name: BrowserName): string | undefined {
   const folders = (process.env['PATH'] ?? '').split(delimiter);
@@ -25,12 +25,12 @@ function pathOf(name: BrowserName): string | undefined {
 }
 
 /** A reason for `lacks` if the browser is not on the PATH. */
-function missingBrowser(name: BrowserName): string | undefined {
+export function missingBrowser(name: BrowserName): string | undefined {
   return pathOf(name) === undefined ? `not installed: ${name}` : undefined;
 }
 
 /** Launches the installed browser, with its back/forward cache enabled. */
-function launchBrowser(name: BrowserName): Promise<Browser> {
+export function launchBrowser(name: BrowserName): Promise<Browser> {
   const executablePath = pathOf(name) ?? assert.fail(missingBrowser(name));
   if (name === 'firefox') return launchFirefox(executablePath);
   return chromium.launch({

@@ -11,7 +11,7 @@ import { transportNames } from '@rserpool/pool';
 import { isLoopback } from '@rserpool/pool-engine';
 import { parseHostAndPort } from '@rserpool/pool/internal';
 import type { PoolEvent } from '@rserpool/live-page/events';
-import { sentenceOf } from '@rserpool/live-page/wording';
+import { sentenceOf } from '@rserpool/live-page/sentences';
 import { ExitCode } from '../exit-code.ts';
 import type { Output } from '../output/output.ts';
 import { printDemoResult } from '../output/print-demo-result.ts';
@@ -68,12 +68,13 @@ export const demoCommand = defineCommand({
     ['demo --json | tail -n 1', 'print only the result'],
   ],
   notes: [
-    'Open the printed address in a browser to kill, stop and start the processes yourself. The demo ends when you close the page.',
+    'Open the printed address in a browser to kill, stop and start the processes yourself. The demo ends when you close the page, or press Ctrl+C.',
     'If nobody looks, it kills a server that is in use, the registrar that most servers depend on, and another server, all with SIGKILL.',
     'The exit code is 0 if no request and no point of a picture was lost, and another registrar took over.',
     'With --invite and --insecure, anybody in the network can read and use the pool. The page stays on 127.0.0.1.',
   ],
-  async run({ output, interruption: { signal } }, settings) {
+  async run({ output, interruption }, settings) {
+    const { signal } = interruption;
     const printer = new DemoPrinter(output, settings.json);
     const onEvent = (who: string, event: PoolEvent): void => printer.event(who, event);
     const inviteAt = settings.inviteAt ?? (settings.invite ? anywhere : undefined);
@@ -95,7 +96,7 @@ export const demoCommand = defineCommand({
         'with --invite, any host could use a pool without TLS. Remove this option, or add --insecure if you trust every host of the network',
       );
     const { runDemo } = await import('@rserpool/demo/run-demo'); // with an HTTP server, which other commands need not load
-    const { result, moves } = await runDemo({
+    const end = await runDemo({
       durationMs: settings.duration ?? (inviteAt === undefined ? storyMs : Infinity),
       pingIntervalMs: settings.interval,
       transport: settings.transport ?? 'auto',
@@ -108,14 +109,14 @@ export const demoCommand = defineCommand({
       onEvent,
       progress: (step) => printer.progress(step),
     }).finally(() => printer.end());
-    const problems = demoProblems(result);
-    if (settings.json) output.json({ event: 'result', ...result, problems });
+    const problems = demoProblems(end.result);
+    if (settings.json) output.json({ event: 'result', ...end.result, problems });
     else {
-      printDemoResult(result, moves, output);
+      printDemoResult(end, output);
       output.line(nextSteps);
       output.line(problems.length === 0 ? 'Nothing was lost.' : `Failed: ${problems.join('; ')}.`);
     }
-    return problems.length === 0 ? ExitCode.ok : ExitCode.failure;
+    return interruption.exitCode ?? (problems.length === 0 ? ExitCode.ok : ExitCode.failure);
   },
 });
 
@@ -162,12 +163,12 @@ class DemoPrinter {
     if (this.#isJson) return this.#printJson(eventJson(who, event));
     // A complete picture every few seconds would push the addresses off the screen.
     if (event.type === 'picture' && event.missingPoints === 0) return;
-    this.#printLine(`${who} ${sentenceOf(event)}`);
+    this.#printLine(sentenceOf({ who, event }));
   }
 
   progress(step: DemoStep): void {
     if (this.#isJson) this.#printJson({ text: stepSentence(step, 'rfc') });
-    else this.#printLine(stepSentence(step));
+    else this.#printLine(stepSentence(step).replace(/^./, (letter) => letter.toUpperCase()));
   }
 
   get #elapsedMs(): number {

@@ -1,10 +1,13 @@
-import type { DemoMove, DemoResult } from '@rserpool/demo';
+import type { DemoEnd, DemoMove } from '@rserpool/demo';
 import { nameOf } from '@rserpool/live-page/cast';
-import { counted, totalName } from '@rserpool/live-page/wording';
+import { counted, totalName, totalValue } from '@rserpool/live-page/wording';
 import type { Output } from './output.ts';
 
-/** Prints the demo's last screen. Its totals have the names and values of those on the live page. */
-export function printDemoResult(result: DemoResult, moves: readonly DemoMove[], output: Output): void {
+/** Prints the demo's last screen, which ends with the totals of the page's header. */
+export function printDemoResult(
+  { result, moves, totals }: DemoEnd,
+  output: Pick<Output, 'table' | 'line'>,
+): void {
   const table: Output['table'] = (head, rows) => {
     if (rows.length === 0) return;
     output.table(head, rows);
@@ -17,29 +20,24 @@ export function printDemoResult(result: DemoResult, moves: readonly DemoMove[], 
     ),
   );
   table(
-    ['taken over by', 'from', 'what', 'after'],
-    [
-      ...result.takeovers.map(({ byId, targetId, elements, afterMs }) => [
-        nameOf(byId),
-        nameOf(targetId),
-        counted(elements, 'server'),
-        `${afterMs.toFixed(0)} ms`,
-      ]),
-      ...moves.map(moveRow),
-    ],
+    ['registrar', 'took over', 'from', 'after'],
+    result.takeovers.map(({ byId, targetId, elements, afterMs }) => [
+      nameOf(byId),
+      counted(elements, 'server'),
+      nameOf(targetId),
+      `${afterMs} ms`,
+    ]),
   );
-  const { complete, missingPoints } = result.pictures;
-  const totals = ['moved-sessions', 'pictures', 'lost-points'] as const;
+  table(['moved session', 'from', 'to', 'pause'], moves.map(moveRow));
+  // No ping waits once the clients have ended.
+  const shown = totals.filter(({ of }) => of !== 'waiting-pings');
   table(
-    totals.map((of) => totalName({ of })),
-    [[moves.length, complete, missingPoints].map(String)],
+    ['in total', ''],
+    shown.map((total) => [totalName(total), totalValue(total)]),
   );
 }
 
 function moveRow({ user, event }: DemoMove): string[] {
-  const [session, afterMs] =
-    event.type === 'moved'
-      ? [`${user}'s pings`, event.tookMs]
-      : [`part ${event.part} of ${user}'s picture`, event.pauseMs];
-  return [event.to, event.from, session, `${afterMs.toFixed(0)} ms`];
+  const session = event.type === 'moved' ? `${user}'s pings` : `part ${event.part} of ${user}'s picture`;
+  return [session, event.from, event.to, `${event.pauseMs} ms`];
 }

@@ -1,5 +1,6 @@
+import { sentenceOf } from '@rserpool/live-page/sentences';
 import type { ComponentView, PoolView } from '@rserpool/live-page/view';
-import { activityText, sentenceOf, titleOf, totalName, totalValue } from '@rserpool/live-page/wording';
+import { activityText, oldListText, titleOf, totalName, totalValue } from '@rserpool/live-page/wording';
 import { tableText } from './output.ts';
 import { shortHostName, shortName } from './short-names.ts';
 import { poolTable } from './top-pools.ts';
@@ -16,8 +17,10 @@ export function topScreen(view: PoolView, { columns, rows }: ScreenSize): readon
   const { components, notes, totals } = view;
   const registrars = components.filter(({ kind }) => kind === 'registrar');
   const events = notes.slice(-Math.min(shownEvents, Math.ceil(rows / 5))).reverse();
+  const warning = oldListText(view);
   const head = [
     ...totalLines(totals, columns),
+    ...(warning === undefined ? [] : [warning]),
     '',
     ...tableLines(
       ['REGISTRAR', 'STATE'],
@@ -25,12 +28,8 @@ export function topScreen(view: PoolView, { columns, rows }: ScreenSize): readon
     ),
     ...idleLines(view, Math.ceil(rows / 4), columns),
   ];
-  const foot = events.map(({ atMs, who, title = who, event }) => [
-    agoText(view.nowMs - atMs),
-    title,
-    sentenceOf(event),
-  ]);
-  const last = foot.length === 0 ? [] : ['', ...tableLines(['EVENT', '', ''], foot)];
+  const foot = events.map((note) => [agoText(view.nowMs - note.atMs), sentenceOf(note)]);
+  const last = foot.length === 0 ? [] : ['', ...tableLines(['EVENT', ''], foot)];
   const space = rows - head.length - last.length - 1; // after an empty line
   return [...head, '', ...poolTable(components, columns, space), ...last]
     .slice(0, rows)

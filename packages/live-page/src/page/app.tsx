@@ -1,8 +1,10 @@
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { Deed, PoolView } from '../view.ts';
+import type { Deed, PoolView, Total } from '../view.ts';
 import { totalLabel, totalValue } from '../wording.ts';
 import { About } from './about.tsx';
+import { ActionButton } from './action-button.tsx';
+import type { Freshness } from './freshness.ts';
 import { Legend } from './legend.tsx';
 import { PoolMap } from './map.tsx';
 import type { Mode } from './modes.ts';
@@ -21,12 +23,16 @@ export function App({ source, mode }: { readonly source: Source; readonly mode: 
   const map = useRef<HTMLDivElement>(null);
   const redraw = (): void => setRedraws((count) => count + 1);
   const doDeeds = (deeds: readonly Deed[]): void => {
+    if (deeds.length === 0) return;
+    keepFocus();
     source.act(deeds);
     redraw();
   };
   const player = source instanceof Player ? source : undefined;
-  const { problem, pictures, view } = source;
+  const { freshness, pictures, view } = source;
   const selected = selectedOf(view, chosen);
+  const layout = player !== undefined ? 'playing' : pictures === undefined ? 'watching' : 'painting';
+  const lastAction = view.verbs && (source.lastAction ?? 'none yet.');
 
   useEffect(() => source.follow(redraw), [source]);
   useEffect(() => {
@@ -35,25 +41,16 @@ export function App({ source, mode }: { readonly source: Source; readonly mode: 
     if (map.current !== null) observer.observe(map.current);
     return () => observer.disconnect();
   }, []);
-  useKeys(({ key, target }) => {
-    if (key.startsWith('Arrow') && map.current !== null) {
-      const next = neighbour(map.current, selected?.name ?? '', key);
-      next?.focus();
-      next?.click();
-      return true;
-    }
-    if (key === '/') {
-      const filter = document.querySelector<HTMLElement>('.filter input');
-      filter?.focus();
-      return filter !== null;
-    }
+  useKeys(({ key, target, repeat }) => {
+    if (map.current !== null && moveFocus(map.current, selected?.name ?? '', key)) return true;
     if (key === ' ' && player !== undefined) {
       // It presses other buttons.
       if (target instanceof HTMLButtonElement && target.name === '') return false;
-      player.isPlaying = !player.isPlaying;
+      if (!repeat) player.isPlaying = !player.isPlaying;
       redraw();
       return true;
     }
+    if (repeat) return false; // a key that is held would kill one server after the other
     const story = stories[Number(key) - 1];
     const button = buttonsFor(selected).find((other) => other.key === key);
     if (story !== undefined) doDeeds(story.deeds(view));
@@ -63,8 +60,8 @@ export function App({ source, mode }: { readonly source: Source; readonly mode: 
 
   return (
     <>
-      <Header mode={mode} problem={problem} view={view} />
-      <main class={player !== undefined ? '' : pictures === undefined ? 'watching' : 'painting'}>
+      <Header mode={mode} freshness={freshness} view={view} />
+      <main class={`${layout}${freshness.isOld ? ' old' : ''}`}>
         <section class="panel stage" aria-label="The pool">
           <Stories view={view} onDeeds={doDeeds} />
           <PoolMap
@@ -79,11 +76,35 @@ export function App({ source, mode }: { readonly source: Source; readonly mode: 
         </section>
         {pictures !== undefined && <Pictures pictures={pictures} />}
         {player !== undefined && <TimeRail player={player} onChange={redraw} />}
-        <Notes notes={view.notes} beganAtMs={source.beganAtMs} />
+        <Notes
+          notes={view.notes}
+          beganAtMs={source.beganAtMs}
+          lastAction={lastAction}
+          explainsPauses={pictures !== undefined}
+        />
         {player !== undefined && <Messages world={player.world} />}
       </main>
     </>
   );
+}
+
+/** The arrow keys select a neighbour, and `/` leads to the filter. @returns whether the key does either */
+function moveFocus(map: HTMLElement, selectedName: string, key: string): boolean {
+  if (key.startsWith('Arrow')) {
+    const next = neighbour(map, selectedName, key);
+    next?.focus();
+    next?.click();
+    return true;
+  }
+  const filter = key === '/' ? document.querySelector<HTMLElement>('.filter input') : null;
+  filter?.focus();
+  return filter !== null;
+}
+
+/** The buttons of the selected component change with its state, and one that goes would take the focus along. So its box gets the focus. */
+function keepFocus(): void {
+  if (document.activeElement?.closest('.selected'))
+    document.querySelector<HTMLElement>('.component[aria-pressed=true]')?.focus({ preventScroll: true });
 }
 
 /** What the visitor has chosen, while it is there. */
@@ -98,13 +119,17 @@ interface StoriesProperties {
 
 /** Nothing can be done in a network, which the page only watches. */
 function Stories({ view, onDeeds }: StoriesProperties): JSX.Element | null {
-  if (!view.components.some(({ verbs }) => verbs.length > 0)) return null;
+  if (view.verbs === undefined) return null;
   return (
-    <div class="buttons">
+    <div class="buttons stories">
       {stories.map(({ title, deeds }, index) => (
-        <button key={title} type="button" onClick={() => onDeeds(deeds(view))}>
-          {title} <kbd>{index + 1}</kbd>
-        </button>
+        <ActionButton
+          key={title}
+          label={title}
+          shortcut={String(index + 1)}
+          isPossible={deeds(view).length > 0}
+          onPress={() => onDeeds(deeds(view))}
+        />
       ))}
     </div>
   );
@@ -112,27 +137,32 @@ function Stories({ view, onDeeds }: StoriesProperties): JSX.Element | null {
 
 interface HeaderProperties {
   readonly mode: Mode;
-  readonly problem: string | undefined;
+  readonly freshness: Freshness;
   readonly view: PoolView;
 }
 
-function Header({ mode, problem, view }: HeaderProperties): JSX.Element {
+function Header({ mode, freshness, view }: HeaderProperties): JSX.Element {
   return (
     <header>
       <h1>{mode.title}</h1>
-      <strong role="status">{problem}</strong>
-      <Totals view={view} />
-      <p>{mode.introduction}</p>
+      <Totals view={view} isOld={freshness.isOld} />
+      <div class="introduction">
+        <strong role="status">{freshness.notice}</strong>
+        <p>{mode.introduction}</p>
+      </div>
       <About />
     </header>
   );
 }
 
-function Totals({ view }: { readonly view: PoolView }): JSX.Element {
+function Totals({ view, isOld }: { readonly view: PoolView; readonly isOld: boolean }): JSX.Element {
+  // Without a registrar, only the registrars themselves and the clients' own reports are known.
+  const isKnown = ({ of }: Total): boolean =>
+    view.oldList === undefined || of === 'registrars' || of === 'clients';
   return (
     <dl class="totals">
       {view.totals.map((total) => (
-        <div key={total.of}>
+        <div key={total.of} class={isOld || !isKnown(total) ? 'old' : ''}>
           <dt>{totalLabel(total)}</dt>
           <dd>{totalValue(total)}</dd>
         </div>
@@ -157,6 +187,7 @@ function useKeys(onPressed: (event: KeyboardEvent) => boolean): void {
 /** Whether what has the focus needs this key itself: to write, to change its value, or to scroll. */
 function isKeyOf(target: Element, key: string): boolean {
   if (target.matches('[type=search]')) return key !== 'ArrowDown'; // which leads to what it found
+  if (target.matches('[type=range]')) return key.startsWith('Arrow');
   if (target.matches('summary')) return key === ' ';
   const isMoving = key === ' ' || key.startsWith('Arrow');
   return target.matches('select') || (isMoving && target.closest('input, ol, pre') !== null);

@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import type { PoolView } from '../view.ts';
+import { controlsText } from '../wording.ts';
 
 /** The rows of the map. */
 export const roles = [
@@ -28,8 +29,7 @@ export function Legend({ view, hasTraffic }: LegendProperties): JSX.Element {
       {view.components.some(({ policy }) => policy !== undefined) &&
         " A pool's policy decides which of its servers a client gets."}
       {hasTraffic && ' Dots are messages.'}
-      {view.components.some(({ verbs }) => verbs.length > 0) &&
-        ' Select a box to kill its process, unplug its network, hang (freeze) it, or drain it (an orderly exit from the pool).'}
+      {view.verbs !== undefined && ` ${controlsText(view.verbs)}`}
     </p>
   );
 }

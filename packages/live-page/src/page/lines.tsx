@@ -24,8 +24,9 @@ export function Lines({ map, components, only, areCells }: LinesProperties): JSX
     else if (only === from || only === to)
       lines.push([from, to, { stroke: 'var(--accent)', strokeWidth: 2 }]);
   };
-  for (const { name, home, sessions = {} } of components) {
-    if (home !== undefined && !(areCells && home === only)) add(name, home, { stroke: 'var(--muted)' });
+  for (const { name, home, ageMs, sessions = {} } of components) {
+    if (home !== undefined && ageMs === undefined && !(areCells && home === only))
+      add(name, home, { stroke: 'var(--muted)' });
     for (const [element, count] of Object.entries(sessions))
       add(element, name, { stroke: colourOf(element), strokeWidth: 1 + 2.5 * count, opacity: 0.45 });
   }

@@ -1,7 +1,7 @@
 import type { JSX, RefObject } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import type { ComponentView, PoolView } from '../view.ts';
-import { activityText, counted, nouns, titleNoun, titleOf } from '../wording.ts';
+import { activityText, ageText, counted, nouns, titleNoun, titleOf } from '../wording.ts';
 import { colourOf } from './colours.ts';
 import { roles } from './legend.tsx';
 import { Lines, Marks } from './lines.tsx';
@@ -50,7 +50,11 @@ export function PoolMap({ map, view, selected, onSelect, traffic }: MapPropertie
               <strong>{label}</strong> <span>{task}</span>
             </p>
             <div class="row">
-              {row.length === 0 && view.components.length > 0 && <p>{ifEmpty}</p>}
+              {row.length === 0 && view.components.length > 0 && (
+                <p>
+                  {kind === 'element' && view.oldList !== undefined ? 'The servers are not known.' : ifEmpty}
+                </p>
+              )}
               {groupsOf(row).map((members) => (
                 <Group
                   key={groupOf(members[0])}
@@ -129,6 +133,7 @@ function Group({ members, areCells, filter, selected, onSelect }: GroupPropertie
               {counted(members.length, nouns[first?.kind ?? 'element'])}
               {failed > 0 && `, ${failed} off or hanging`}
               {idleText(members)}
+              {oldText(members)}
               {first?.policy !== undefined && `, policy ${first.policy}`}
             </span>
           )}
@@ -156,6 +161,12 @@ function idleText(members: readonly ComponentView[]): string {
   return [...new Set(states)]
     .map((state) => `, ${states.filter((each) => each === state).length} ${state}`)
     .join('');
+}
+
+/** `, 3 not confirmed for 15 s`, since a cell has no room for its age. */
+function oldText(members: readonly ComponentView[]): string {
+  const ages = members.flatMap(({ ageMs }) => ageMs ?? []);
+  return ages.length === 0 ? '' : `, ${ages.length} not confirmed for ${ageText(Math.max(...ages))}`;
 }
 
 function textOf(component: ComponentView): string {
@@ -187,7 +198,7 @@ interface ComponentProperties {
 }
 
 function Component({ component, isCell, isOwned, isSelected, onSelect }: ComponentProperties): JSX.Element {
-  const { name, kind, activity, state, load, server } = component;
+  const { name, kind, activity, state, load, server, ageMs } = component;
   // Colours tell the painters of a picture apart. In a real network they would look like states.
   const isColoured = kind === 'element' && !isCell && server === undefined;
   const look = server === undefined ? state : `server ${server.state}${server.trouble ? ' troubled' : ''}`;
@@ -195,7 +206,7 @@ function Component({ component, isCell, isOwned, isSelected, onSelect }: Compone
     <button
       type="button"
       name={name}
-      class={`component ${look}${isOwned ? ' owned' : ''}`}
+      class={`component ${look}${isOwned ? ' owned' : ''}${ageMs === undefined ? '' : ' old'}`}
       title={
         isCell && server !== undefined && server.state !== 'serving'
           ? `${server.stateText}: ${server.reason}`
@@ -209,6 +220,7 @@ function Component({ component, isCell, isOwned, isSelected, onSelect }: Compone
       {isCell ? name : <Title component={component} />}
       {!isCell && server !== undefined && <span>{`${server.host} ${server.version}`}</span>}
       {!isCell && <span class="detail">{activityText(activity)}</span>}
+      {!isCell && ageMs !== undefined && <span class="reason">as of {ageText(ageMs)} ago</span>}
       {!isCell && server !== undefined && <ServerFacts server={server} />}
       {load !== undefined && <i style={{ transform: `scaleX(${load.toFixed(2)})` }} />}
     </button>

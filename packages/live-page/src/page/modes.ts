@@ -21,6 +21,6 @@ export const servedModes: Readonly<Record<string, Mode>> = {
   network: {
     title: 'RSerPool dashboard: your network',
     introduction:
-      'The pools as your registrars list them now. Select a server to see its details; nothing here changes your network.',
+      'The pools as your registrars list them. Select a server to see its details; nothing here changes your network.',
   },
 };

@@ -2,13 +2,15 @@ import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { moodOf } from '../events.ts';
 import type { SentMessage } from '../scene/world-log.ts';
+import { sentenceOf } from '../sentences.ts';
 import type { ComponentView, Deed, Note, Verb } from '../view.ts';
-import { activityText, sentenceOf, titleOf } from '../wording.ts';
+import { activityText, ageText, titleOf } from '../wording.ts';
+import { ActionButton } from './action-button.tsx';
 import { CaptureButtons } from './captures.tsx';
 import type { OpenCapture } from './captures.tsx';
 import type { PlayedWorld } from './player.ts';
 
-const shownNotes = 40;
+const shownNotes = 100;
 const shownMessages = 60;
 
 interface VerbButton {
@@ -28,7 +30,10 @@ const verbButtons: readonly VerbButton[] = [
 
 /** What can be done to a component now. */
 export function buttonsFor(component: ComponentView | undefined): readonly VerbButton[] {
-  return verbButtons.filter(({ verb }) => component?.verbs.includes(verb));
+  const isUnplugged = component?.activity.type === 'unplugged';
+  return verbButtons
+    .filter(({ verb }) => component?.verbs.includes(verb))
+    .map((button) => (isUnplugged && button.verb === 'wake' ? { ...button, label: 'Plug in' } : button));
 }
 
 interface SelectedProperties {
@@ -38,12 +43,15 @@ interface SelectedProperties {
 
 export function SelectedControls({ selected, onDeeds }: SelectedProperties): JSX.Element {
   return (
-    <div class="buttons">
+    <div class="buttons selected">
       <strong>{titleOf(selected)}</strong>
       {buttonsFor(selected).map(({ verb, label, key }) => (
-        <button key={verb} type="button" onClick={() => onDeeds([{ verb, who: selected.name }])}>
-          {label} <kbd>{key}</kbd>
-        </button>
+        <ActionButton
+          key={verb}
+          label={label}
+          shortcut={key}
+          onPress={() => onDeeds([{ verb, who: selected.name }])}
+        />
       ))}
       <span>{activityText(selected.activity)}</span>
       {selected.server !== undefined && <small>{aboutText(selected)}</small>}
@@ -51,8 +59,9 @@ export function SelectedControls({ selected, onDeeds }: SelectedProperties): JSX
   );
 }
 
-function aboutText({ pool, policy, home, server }: ComponentView): string {
+function aboutText({ pool, policy, home, server, ageMs }: ComponentView): string {
   const facts = {
+    'as of': ageMs === undefined ? undefined : `${ageText(ageMs)} ago`,
     state: server?.stateText,
     reason: server?.reason,
     errors: server?.errors,
@@ -60,7 +69,7 @@ function aboutText({ pool, policy, home, server }: ComponentView): string {
     'certificate until': server?.certificateExpiry,
     pool,
     policy,
-    'watched by': home,
+    [ageMs === undefined ? 'watched by' : 'last watched by']: home,
     host: server?.host,
     version: server?.version,
     identity: server?.owner,
@@ -74,24 +83,38 @@ function aboutText({ pool, policy, home, server }: ComponentView): string {
 interface NotesProperties {
   readonly notes: readonly Note[];
   readonly beganAtMs: number | undefined;
+  /** Stays in view while its consequences fill the log. Undefined where visitors only watch. */
+  readonly lastAction: string | undefined;
+  readonly explainsPauses: boolean;
 }
 
-export function Notes({ notes, beganAtMs }: NotesProperties): JSX.Element {
+export function Notes({ notes, beganAtMs, lastAction, explainsPauses }: NotesProperties): JSX.Element {
   const timeOf = (atMs: number): string =>
     beganAtMs === undefined ? (atMs / 1_000).toFixed(2) : new Date(beganAtMs + atMs).toLocaleTimeString();
   return (
-    <section class="panel">
+    <section class="panel log">
       <h2>What happened</h2>
+      {lastAction !== undefined && (
+        <p class="last-action" aria-live="polite" title={lastAction}>
+          Last action: <b>{lastAction}</b>
+        </p>
+      )}
       <ol class="notes" tabIndex={0} aria-label="What happened, latest first">
         {notes
           .slice(-shownNotes)
           .reverse()
-          .map(({ atMs, who, title = who, event }, index) => (
-            <li key={index} class={moodOf(event)}>
-              <time>{timeOf(atMs)}</time> <b>{title}</b> {sentenceOf(event)}
+          .map((note, index) => (
+            <li key={index} class={moodOf(note.event)}>
+              <time>{timeOf(note.atMs)}</time> {sentenceOf(note)}
             </li>
           ))}
       </ol>
+      {explainsPauses && (
+        <p class="legend">
+          A pause lasts from one server's last answer to the next server's first. It includes noticing the
+          failure, waiting for a server, and the painting, which is slow on purpose.
+        </p>
+      )}
     </section>
   );
 }

@@ -1,7 +1,7 @@
 import type { FractalPicture } from '@rserpool/services/fractal';
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { columns, rows, tileHeight, tileWidth } from '../pictures.ts';
+import { columns, percentOf, picturePoints, rows, tileHeight, tileWidth } from '../pictures.ts';
 import type { Picture } from '../pictures.ts';
 import { nameOfElement, userNames } from '../scene/cast.ts';
 import { channelsOf, colourOf } from './colours.ts';
@@ -15,15 +15,17 @@ export function Pictures({ pictures }: { readonly pictures: ReadonlyMap<string, 
     <section class="pictures" aria-label="Pictures">
       {userNames.map((user) => {
         const picture = pictures.get(user) ?? notBegun;
-        return <UserPicture key={`${user} ${picture.number}`} user={user} picture={picture} />;
+        return (
+          <UserPicture
+            key={`${user} ${picture.number} ${picture.tiles.length}`}
+            user={user}
+            picture={picture}
+          />
+        );
       })}
       <p>
         Colour and letter show which server painted a part; hatched areas are still to come. At a white line,
         another server continued from a cookie: the progress that the first one had left with the client.
-      </p>
-      <p>
-        A pause lasts from one server's last answer to the next server's first. Besides the failover, it
-        includes the painting, which is slow on purpose.
       </p>
     </section>
   );
@@ -31,13 +33,14 @@ export function Pictures({ pictures }: { readonly pictures: ReadonlyMap<string, 
 
 function UserPicture({ user, picture }: { readonly user: string; readonly picture: Picture }): JSX.Element {
   const canvas = useRef<HTMLCanvasElement>(null);
-  const drawnParts = useRef<number[]>([]);
+  // By tile, and not by its place: going back in time makes new tiles, which another server may have painted.
+  const drawnParts = useRef(new WeakMap<FractalPicture, number>());
   useLayoutEffect(() => {
     const context = canvas.current?.getContext('2d');
     if (context === undefined || context === null) return;
     for (const [index, tile] of picture.tiles.entries()) {
-      if (drawnParts.current[index] === tile.parts) continue;
-      drawnParts.current[index] = tile.parts;
+      if (drawnParts.current.get(tile.picture) === tile.parts) continue;
+      drawnParts.current.set(tile.picture, tile.parts);
       drawTile(
         context,
         tile.picture,
@@ -46,12 +49,10 @@ function UserPicture({ user, picture }: { readonly user: string; readonly pictur
       );
     }
   });
-  const points = columns * rows * tileWidth * tileHeight;
   const arrived = picture.tiles.reduce(
     (sum, tile) => sum + tileWidth * tileHeight - tile.picture.missingPoints,
     0,
   );
-  const share = Math.floor((100 * arrived) / points);
   return (
     <figure>
       <canvas
@@ -65,7 +66,7 @@ function UserPicture({ user, picture }: { readonly user: string; readonly pictur
         <strong>
           {user}'s picture {picture.number}
         </strong>
-        <span>{share} %</span>
+        <span>{percentOf(picturePoints - arrived)} %</span>
       </figcaption>
     </figure>
   );

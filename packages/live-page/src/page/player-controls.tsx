@@ -2,28 +2,30 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Player } from './player.ts';
 
-const shortestRailMs = 60_000;
-
 interface PlayerProperties {
   readonly player: Player;
   readonly onChange: () => void;
 }
 
 function PlayerControls({ player, onChange }: PlayerProperties): JSX.Element {
-  const [copied, setCopied] = useState(false);
-  const copy = (): void => {
-    history.replaceState(null, '', player.hash);
-    // Browsers may refuse the clipboard; the address has the link too.
-    if (!('clipboard' in navigator)) return;
-    void navigator.clipboard.writeText(location.href).then(
-      () => setCopied(true),
-      () => undefined,
-    );
+  const [link, setLink] = useState<{ readonly hash: string; readonly label: string }>();
+  const copy = async (): Promise<void> => {
+    player.isPlaying = false; // so that the page goes on showing what the link shows
+    const { hash } = player;
+    if (location.hash !== hash) history.replaceState(null, '', hash);
+    onChange();
+    try {
+      await navigator.clipboard.writeText(location.href);
+      setLink({ hash, label: 'Link copied' });
+    } catch {
+      setLink({ hash, label: 'Link in address bar' }); // a browser may lack or deny the clipboard
+    }
   };
   return (
     <div class="buttons">
       <button
         type="button"
+        class="play"
         onClick={() => {
           player.isPlaying = !player.isPlaying;
           onChange();
@@ -32,8 +34,9 @@ function PlayerControls({ player, onChange }: PlayerProperties): JSX.Element {
         {player.isPlaying ? 'Pause' : 'Play'} <kbd>space</kbd>
       </button>
       <label>
-        speed{' '}
+        <span>speed</span>{' '}
         <select
+          aria-label="speed"
           value={String(player.speed)}
           onChange={({ currentTarget }) => {
             player.speed = Number(currentTarget.value);
@@ -46,8 +49,8 @@ function PlayerControls({ player, onChange }: PlayerProperties): JSX.Element {
           <option value="3">3</option>
         </select>
       </label>
-      <button type="button" onClick={copy}>
-        {copied ? 'Link copied' : 'Link to this moment'}
+      <button type="button" class="link" onClick={() => void copy()}>
+        {link?.hash === player.hash ? link.label : 'Link to this moment'}
       </button>
     </div>
   );
@@ -55,8 +58,7 @@ function PlayerControls({ player, onChange }: PlayerProperties): JSX.Element {
 
 /** A slider into the past, with a mark for everything that a visitor did. */
 export function TimeRail({ player, onChange }: PlayerProperties): JSX.Element {
-  const { timeMs } = player;
-  const endMs = Math.max(shortestRailMs, Math.ceil(timeMs / shortestRailMs) * shortestRailMs);
+  const { timeMs, endMs } = player;
   return (
     <section class="panel rail" aria-label="Time">
       <PlayerControls player={player} onChange={onChange} />
@@ -70,13 +72,14 @@ export function TimeRail({ player, onChange }: PlayerProperties): JSX.Element {
           step={0.1}
           value={timeMs / 1_000}
           onInput={({ currentTarget }) => {
+            player.isPlaying = false; // or the scene would outrun the arrow keys
             player.goTo(Math.round(currentTarget.valueAsNumber * 1_000));
             onChange();
           }}
         />
-        {player.actions.map(({ atMs, who, verb }) => (
+        {player.actions.map(({ atMs, verb }, index) => (
           <i
-            key={`${atMs} ${who}`}
+            key={index}
             class={verb === 'start' || verb === 'wake' ? 'good' : 'bad'}
             style={{ left: `${(100 * atMs) / endMs}%` }}
           />

@@ -1,15 +1,19 @@
 import type { CaptureWriter } from '@rserpool/capture';
 import type { Picture } from '../pictures.ts';
-import { longestMs, momentFromHash, momentToHash } from '../scene/action.ts';
+import { linkFromHash, longestMs, momentToHash } from '../scene/action.ts';
 import type { Action, Moment } from '../scene/action.ts';
 import type { WorldLog } from '../scene/world-log.ts';
+import { actionSentence } from '../sentences.ts';
 import type { Deed, PoolView } from '../view.ts';
+import type { Freshness } from './freshness.ts';
 import type { Source, Traffic } from './source.ts';
 
 /** Virtual time that a frame may cover, so that a slow machine shows slow motion instead of a page that hangs. */
 const longestFrameMs = 100;
 /** How often text and pictures are drawn; moving messages are drawn with every frame. */
 const redrawMs = 120;
+/** The slider grows by this much when the scene reaches its end. */
+const railStepMs = 60_000;
 
 /** A world in virtual time. The same moment gives the same world, always. */
 export interface PlayedWorld {
@@ -29,7 +33,7 @@ export interface PlayedWorld {
 export class Player implements Source {
   speed = 1;
   isPlaying: boolean;
-  #seed: number;
+  readonly #seed: number;
   #actions: Action[];
   readonly #begin: (moment: Moment) => PlayedWorld;
   #world: PlayedWorld;
@@ -37,10 +41,15 @@ export class Player implements Source {
   #restMs = 0;
   /** Where it is going as fast as it can. */
   #goalMs: number | undefined;
+  /** The end of the slider when the visitor last went back, or changed the story. */
+  #furthestMs = 0;
+  /** The wrong parts of its link, until the visitor changes the story. */
+  #ignored: readonly string[];
 
   /** @param hash of the page's address; a link to a moment shows it standing still */
   constructor(hash: string, begin: (moment: Moment) => PlayedWorld) {
-    const moment = momentFromHash(hash);
+    const { moment, ignored } = linkFromHash(hash);
+    this.#ignored = ignored;
     this.#seed = moment.seed;
     this.#actions = [...moment.actions];
     this.#begin = begin;
@@ -65,8 +74,22 @@ export class Player implements Source {
     return this.#world.log;
   }
 
-  get problem(): string | undefined {
-    return this.#goalMs === undefined ? undefined : 'Computing …';
+  get freshness(): Freshness {
+    if (this.#goalMs !== undefined) return { isOld: false, notice: 'Computing …' };
+    const notice = `These parts of the link are not valid, and were left out: ${this.#ignored.join(', ')}`;
+    return { isOld: false, notice: this.#ignored.length === 0 ? undefined : notice };
+  }
+
+  get lastAction(): string | undefined {
+    const lastMs = this.#actions.findLast(({ atMs }) => atMs <= this.#world.nowMs)?.atMs;
+    if (lastMs === undefined) return undefined;
+    return `${actionSentence(this.#actions.filter(({ atMs }) => atMs === lastMs))}.`;
+  }
+
+  /** The end of the slider. It covers every action and every moment so far, so going back does not change it. */
+  get endMs(): number {
+    const furthestMs = Math.max(this.#furthestMs, this.timeMs, this.#actions.at(-1)?.atMs ?? 0);
+    return Math.max(1, Math.ceil(furthestMs / railStepMs)) * railStepMs;
   }
 
   /** Where it is, or is going. */
@@ -120,13 +143,16 @@ export class Player implements Source {
   /** What would have happened later does not: a visitor changes the story from here. */
   act(deeds: readonly Deed[]): void {
     const atMs = this.#world.nowMs;
+    this.#furthestMs = this.endMs;
     this.#goalMs = undefined;
+    this.#ignored = [];
     const done = deeds.map((deed) => ({ ...deed, atMs }));
     this.#actions = [...this.#actions.filter((action) => action.atMs <= atMs), ...done];
     this.#world.continueWith(this.#actions);
   }
 
   goTo(timeMs: number): void {
+    this.#furthestMs = this.endMs;
     if (timeMs < this.#world.nowMs)
       this.#world = this.#begin({ seed: this.#seed, timeMs: 0, actions: this.#actions });
     this.#goalMs = timeMs;

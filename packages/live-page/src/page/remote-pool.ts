@@ -1,19 +1,24 @@
 import type { Picture } from '../pictures.ts';
-import type { ComponentView, Deed, Note, PoolView } from '../view.ts';
+import { actionSentence } from '../sentences.ts';
+import type { ComponentView, Deed, PoolView } from '../view.ts';
+import { agedView, type Contact, type Freshness, freshnessOf } from './freshness.ts';
 import { RemotePictures } from './remote-pictures.ts';
 import type { Source, Traffic } from './source.ts';
 
 /** How soon to connect again where the browser gives up: a proxy has answered in the place of the command. */
 const reconnectMs = 2_000;
-const keptRefusals = 10;
+/** How often the age of a view is drawn while no other one comes. */
+const ageRedrawMs = 500;
 
 /** Shows the pool of the command that served this page. */
 export class RemotePool implements Source {
-  problem: string | undefined = 'Connecting …';
   beganAtMs: number | undefined;
+  lastAction: string | undefined;
   #view: PoolView = { nowMs: 0, components: [], notes: [], totals: [] };
+  #connection: Contact['connection'] = 'connecting';
+  /** When the latest view arrived, by the time of day, which also passes while the computer sleeps. */
+  #viewAtMs: number | undefined;
   #painted: RemotePictures | undefined;
-  #refusals: readonly Note[] = [];
   #onNews: () => void = () => undefined;
   /** With the token, which every request needs. */
   readonly #query: string;
@@ -24,8 +29,11 @@ export class RemotePool implements Source {
   }
 
   get view(): PoolView {
-    const notes = [...this.#view.notes, ...this.#refusals];
-    return { ...this.#view, notes: notes.sort((left, right) => left.atMs - right.atMs) };
+    return this.freshness.isOld ? agedView(this.#view, this.#silentForMs ?? 0) : this.#view;
+  }
+
+  get freshness(): Freshness {
+    return freshnessOf(this.#view, { connection: this.#connection, silentForMs: this.#silentForMs });
   }
 
   get pictures(): ReadonlyMap<string, Picture> | undefined {
@@ -36,56 +44,71 @@ export class RemotePool implements Source {
     return this.#painted;
   }
 
+  get #silentForMs(): number | undefined {
+    return this.#viewAtMs === undefined ? undefined : Date.now() - this.#viewAtMs;
+  }
+
   follow(onNews: () => void): () => void {
     this.#onNews = onNews;
-    let timer = 0;
+    let reconnectTimer = 0;
     let events: EventSource;
+    const ageTimer = setInterval(() => {
+      if (this.freshness.isOld) onNews();
+    }, ageRedrawMs);
+    const stop = (): void => {
+      clearTimeout(reconnectTimer);
+      clearInterval(ageTimer);
+      events.close();
+    };
     const connect = (): void => {
       events = new EventSource(`views${this.#query}`);
       events.onmessage = ({ data }) => {
         const view: unknown = JSON.parse(String(data));
         if (!isPoolView(view)) return;
-        if (this.problem !== undefined) this.beganAtMs = Date.now() - view.nowMs;
-        this.problem = undefined;
-        this.#view = withUnfit(view);
-        if (view.pictures !== undefined) this.#painted ??= new RemotePictures();
-        for (const picture of view.pictures ?? []) this.#painted?.add(picture);
+        this.#onView(view);
+        if (view.phase === 'ended') stop();
         onNews();
       };
       events.onerror = () => {
-        this.problem = 'Connection lost, trying again …';
+        this.#connection = 'lost';
         onNews();
-        if (events.readyState === EventSource.CLOSED) timer = setTimeout(connect, reconnectMs);
+        if (events.readyState === EventSource.CLOSED) reconnectTimer = setTimeout(connect, reconnectMs);
       };
     };
     connect();
-    return () => {
-      clearTimeout(timer);
-      events.close();
-    };
+    return stop;
+  }
+
+  #onView(view: PoolView): void {
+    this.#viewAtMs = Date.now();
+    if (this.#connection !== 'open') this.beganAtMs = this.#viewAtMs - view.nowMs;
+    this.#connection = 'open';
+    this.#view = withUnfit(view);
+    if (view.pictures !== undefined) this.#painted ??= new RemotePictures();
+    for (const picture of view.pictures ?? []) this.#painted?.add(picture);
   }
 
   act(deeds: readonly Deed[]): void {
-    for (const deed of deeds) void this.#post(deed);
+    void Promise.all(deeds.map((deed) => this.#post(deed))).then((rejections) => {
+      const done = deeds.filter((_, index) => rejections[index] === undefined);
+      const sentences = new Set([done.length === 0 ? undefined : `${actionSentence(done)}.`, ...rejections]);
+      this.lastAction = [...sentences].filter((sentence) => sentence !== undefined).join(' ');
+      this.#onNews();
+    });
   }
 
-  async #post(deed: Deed): Promise<void> {
-    const answer = await fetch(`act${this.#query}`, {
-      method: 'POST',
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify(deed),
-    }).then(
-      async (response) => (response.ok ? undefined : response.text()),
-      () => 'the command cannot be reached',
-    );
-    if (answer === undefined) return;
-    const refusal: Note = {
-      atMs: this.#view.nowMs,
-      who: deed.who,
-      event: { type: 'remark', mood: 'bad', text: answer.trim() },
-    };
-    this.#refusals = [...this.#refusals, refusal].slice(-keptRefusals);
-    this.#onNews();
+  /** @returns why the deed was not done */
+  async #post(deed: Deed): Promise<string | undefined> {
+    try {
+      const response = await fetch(`act${this.#query}`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body: JSON.stringify(deed),
+      });
+      return response.ok ? undefined : (await response.text()).trim();
+    } catch {
+      return 'The demo cannot be reached.';
+    }
   }
 }
 

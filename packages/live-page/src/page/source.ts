@@ -1,6 +1,7 @@
 import type { Picture } from '../pictures.ts';
 import type { SentMessage } from '../scene/world-log.ts';
 import type { Deed, PoolView } from '../view.ts';
+import type { Freshness } from './freshness.ts';
 
 /** A message, as the map shows it on its way. */
 export type Flow = Pick<SentMessage, 'atMs' | 'from' | 'to' | 'element' | 'kind'>;
@@ -17,8 +18,9 @@ export interface Source {
   /** The latest picture of each user, if users paint. */
   readonly pictures: ReadonlyMap<string, Picture> | undefined;
   readonly traffic: Traffic | undefined;
-  /** Why the view is not that of now. */
-  readonly problem?: string | undefined;
+  readonly freshness: Freshness;
+  /** What the visitor has done last, or why that was impossible, in whole sentences. */
+  readonly lastAction: string | undefined;
   /** When the source began, in milliseconds since 1970. Notes show times of day then, and otherwise seconds since it began. */
   readonly beganAtMs?: number | undefined;
   act(deeds: readonly Deed[]): void;

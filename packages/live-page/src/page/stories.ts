@@ -10,10 +10,10 @@ export interface Story {
 export const stories: readonly Story[] = [
   { title: 'Kill the busiest server', deeds: (view) => deedsTo('kill', busiestElement(view)) },
   { title: 'Hang a server', deeds: (view) => deedsTo('hang', busiestElement(view)) },
-  { title: 'Kill a registrar', deeds: (view) => deedsTo('kill', working(view, 'registrar').slice(0, 1)) },
+  { title: 'Kill a registrar', deeds: (view) => deedsTo('kill', busiestRegistrars(view).slice(0, 1)) },
   {
     title: 'Kill all registrars but one',
-    deeds: (view) => deedsTo('kill', working(view, 'registrar').slice(1)),
+    deeds: (view) => deedsTo('kill', busiestRegistrars(view).slice(0, -1)),
   },
   {
     title: 'Start everything',
@@ -34,8 +34,16 @@ function deedsTo(verb: Verb, components: readonly ComponentView[]): Deed[] {
   return components.map(({ name }) => ({ verb, who: name }));
 }
 
+/** What hangs, leaves the pool or is shown by an old view does not offer to hang. */
 function working({ components }: PoolView, kind: ComponentView['kind']): ComponentView[] {
-  return components.filter((component) => component.kind === kind && component.state === 'works');
+  return components.filter((component) => component.kind === kind && component.verbs.includes('hang'));
+}
+
+/** Those that watch most servers come first, because their end has most to show. */
+function busiestRegistrars(view: PoolView): ComponentView[] {
+  const watched = ({ activity }: ComponentView): number =>
+    activity.type === 'watches' ? activity.watched : 0;
+  return working(view, 'registrar').sort((left, right) => watched(right) - watched(left));
 }
 
 /** Prefers the servers in the middle of a tile: the load also counts pings and tiles that are about to end. */

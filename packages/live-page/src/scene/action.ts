@@ -1,7 +1,7 @@
 import type { Deed, Verb } from '../view.ts';
 import { elementNames, registrarNames, userNames } from './cast.ts';
 
-const verbs: readonly Verb[] = ['start', 'kill', 'unplug', 'hang', 'wake', 'drain'];
+export const verbs: readonly Verb[] = ['start', 'kill', 'unplug', 'hang', 'wake', 'drain'];
 
 export interface Action extends Deed {
   readonly atMs: number;
@@ -22,27 +22,53 @@ export function momentToHash({ seed, timeMs, actions }: Moment): string {
   return `seed=${seed}&at=${timeMs / 1_000}${done.length === 0 ? '' : `&do=${done.join(',')}`}`;
 }
 
-/** Whatever is wrong in a link is left out. */
-export function momentFromHash(hash: string): Moment {
-  const values = new URLSearchParams(hash.replace(/^#/, ''));
-  const names: readonly string[] = [...registrarNames, ...elementNames, ...userNames];
-  const actions = (values.get('do') ?? '').split(',').flatMap((text): Action[] => {
-    const [verbText, who = '', seconds] = text.split('-');
-    const verb = verbs.find((other) => other === verbText);
-    const atMs = Math.round(Number(seconds) * 1_000);
-    return verb !== undefined && names.includes(who) && atMs >= 0 ? [{ atMs, verb, who }] : [];
-  });
-  return {
-    seed: positive(values.get('seed')) || 1,
-    timeMs: Math.min(Math.round(positive(values.get('at')) * 1_000), longestMs),
-    actions: actions.sort((left, right) => left.atMs - right.atMs),
-  };
-}
-
 /** A page computes everything up to its moment, so a link must not ask for a year. */
 export const longestMs = 3_600_000;
 
-function positive(text: string | null): number {
-  const value = Number(text);
-  return value > 0 ? value : 0;
+export interface Link {
+  readonly moment: Moment;
+  /** The parts of the link that are wrong, and so are not in the moment. */
+  readonly ignored: readonly string[];
+}
+
+/** Reads what {@link momentToHash} writes. A time beyond the longest scene is shortened. */
+export function linkFromHash(hash: string): Link {
+  const values = new URLSearchParams(hash.replace(/^#/, ''));
+  const ignored: string[] = [];
+  const read = <Value>(
+    name: string,
+    text: string,
+    parse: (text: string) => Value | undefined,
+  ): Value | undefined => {
+    const value = parse(text);
+    if (value === undefined) ignored.push(`${name}=${text}`);
+    return value;
+  };
+  const seed = read('seed', values.get('seed') ?? '1', parseSeed) ?? 1;
+  const timeMs = read('at', values.get('at') ?? '0', parseTimeMs) ?? 0;
+  const actions = (values.get('do') ?? '')
+    .split(',')
+    .filter((text) => text !== '')
+    .flatMap((text) => read('do', text, parseAction) ?? [])
+    .sort((left, right) => left.atMs - right.atMs);
+  return { moment: { seed, timeMs: Math.min(timeMs, longestMs), actions }, ignored };
+}
+
+function parseSeed(text: string): number | undefined {
+  const seed = Number(text);
+  return Number.isSafeInteger(seed) && seed > 0 ? seed : undefined;
+}
+
+function parseTimeMs(seconds: string): number | undefined {
+  const timeMs = Math.round(Number(seconds) * 1_000);
+  return timeMs >= 0 ? timeMs : undefined;
+}
+
+function parseAction(text: string): Action | undefined {
+  const [, verbText, name, seconds = 'none'] = /^(\w+)-(\w+)-(.+)$/.exec(text) ?? [];
+  const verb = verbs.find((other) => other === verbText);
+  const who = [...registrarNames, ...elementNames, ...userNames].find((other) => other === name);
+  const atMs = parseTimeMs(seconds);
+  if (verb === undefined || who === undefined || atMs === undefined || atMs > longestMs) return undefined;
+  return { atMs, verb, who };
 }

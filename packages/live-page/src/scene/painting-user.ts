@@ -3,6 +3,7 @@ import { FractalPicture } from '@rserpool/services/fractal';
 import { decodeFractal, encodeFractal, fractalPpid } from '@rserpool/wire';
 import type { FractalParameters } from '@rserpool/wire';
 import type { UserProcess } from '@rserpool/virtual-network';
+import { type Pause, PauseMeter } from '../pause-meter.ts';
 
 export const fractalPool = 'FractalGeneratorPool';
 /** How soon a session leaves an element that hangs. */
@@ -16,7 +17,7 @@ const sessionOptions = {
 /** What a tile tells: parts come, and another element continues after a pause, as the user feels it. */
 export interface TileEvents {
   onPart(elementId: number): void;
-  onMoved(fromElementId: number, toElementId: number, pauseMs: number): void;
+  onMoved(pause: Pause, toElementId: number): void;
   onComplete(): void;
 }
 
@@ -28,15 +29,14 @@ export class Tile implements SessionHandler {
   readonly #user: UserProcess;
   readonly #events: TileEvents;
   readonly #session: SessionEngine;
-  #lastPartMs: number;
-  #lastElementId: number | undefined;
+  /** Until the tile is complete. */
+  #meter: PauseMeter | undefined = new PauseMeter();
 
   /** @param startMs until it asks, so that the load of the elements is known when the next tile does */
   constructor(user: UserProcess, parameters: FractalParameters, startMs: number, events: TileEvents) {
     this.picture = new FractalPicture(parameters);
     this.#user = user;
     this.#events = events;
-    this.#lastPartMs = user.host.nowMs();
     this.#session = user.newSession(fractalPool, sessionOptions, this);
     user.host.setTimer(startMs, () => this.#session.open());
   }
@@ -51,9 +51,14 @@ export class Tile implements SessionHandler {
     return 1 - this.picture.missingPoints / this.picture.iterations.length;
   }
 
-  /** The element that has sent the latest part. */
+  /** The element that has sent the latest part, unless the session has lost it. */
   get painterId(): number | undefined {
-    return this.#lastElementId;
+    return this.#meter?.answeringElementId;
+  }
+
+  /** How long the session has stood still since it lost its element; 0 if it has not. */
+  get runningPauseMs(): number {
+    return this.#meter?.runningPauseMs(this.#user.host.nowMs()) ?? 0;
   }
 
   onOpen(): void {
@@ -64,26 +69,25 @@ export class Tile implements SessionHandler {
     const decoded = decodeFractal(data);
     if (!decoded.ok || decoded.message.type === 'parameter') return;
     if (decoded.message.type === 'end') {
+      this.#meter = undefined;
       this.#session.close();
       this.#events.onComplete();
       return;
     }
     const elementId = this.elementId ?? 0;
-    const nowMs = this.#user.host.nowMs();
-    if (this.#lastElementId !== undefined && this.#lastElementId !== elementId)
-      this.#events.onMoved(this.#lastElementId, elementId, nowMs - this.#lastPartMs);
-    this.#lastElementId = elementId;
-    this.#lastPartMs = nowMs;
+    const pause = this.#meter?.onAnswer(elementId, this.#user.host.nowMs());
+    if (pause !== undefined) this.#events.onMoved(pause, elementId);
     this.picture.add(decoded.message, elementId);
     this.parts++;
     this.#events.onPart(elementId);
   }
 
   onFailover(): void {
-    // The session looks for another element by itself; the map shows it without one.
+    this.#meter?.onDisconnect();
   }
 
   onResumed({ cookieEchoed }: FailoverCompleted): void {
+    this.#meter?.onReconnect();
     if (cookieEchoed) this.#session.awaitReply(true);
     else this.#ask();
   }

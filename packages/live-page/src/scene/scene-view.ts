@@ -1,6 +1,7 @@
 import type { PoolProcess } from '@rserpool/virtual-network';
 import { isMidTile } from '../pictures.ts';
 import type { ComponentView, PoolView, Verb } from '../view.ts';
+import { verbs as allVerbs } from './action.ts';
 import { elementNames, idOf, kindOf, registrarNames, userNames } from './cast.ts';
 import type { Scene } from './scene.ts';
 import type { WorldLog } from './world-log.ts';
@@ -9,30 +10,31 @@ import type { WorldLog } from './world-log.ts';
 const fullSessions = 6;
 
 export function viewOf(scene: Scene): PoolView {
-  const { parts, pictures, missingPoints, moved, longestPauseMs } = scene.totals;
+  const { parts, pictures, missingPoints, moved } = scene.totals;
   const midTileIds = userNames
     .filter((name) => scene.process(name)?.node.suspended === false) // a user that hangs would not move its tiles
-    .flatMap((name) => scene.pictures.get(name)?.tiles ?? [])
-    .filter(({ share, elementId, painterId }) => isMidTile(share) && elementId === painterId)
+    .flatMap((name) => scene.tilesInProgress(name))
+    .filter(({ share }) => isMidTile(share))
     .map(({ painterId }) => painterId);
   return {
     nowMs: scene.nowMs,
     components: [...registrarNames, ...elementNames, ...userNames].map((name) => {
       const named = { name, kind: kindOf(name) };
-      const tiles = scene.pictures.get(name)?.tiles ?? [];
-      const elementIds = tiles.map(({ elementId }) => elementId);
+      const elementIds = scene.tilesInProgress(name).map(({ elementId }) => elementId);
       const component = componentOf(named, scene.process(name), scene.log, elementIds);
+      if (scene.unplugged.has(name)) return { ...component, activity: { type: 'unplugged' } };
       return named.kind === 'element'
         ? { ...component, isMidTile: midTileIds.includes(idOf(name)) }
         : component;
     }),
     notes: scene.log.notes,
+    verbs: allVerbs,
     totals: [
       { of: 'parts', count: parts },
       { of: 'pictures', count: pictures },
       { of: 'lost-points', count: missingPoints },
       { of: 'moved-sessions', count: moved },
-      { of: 'longest-pause', durationMs: longestPauseMs },
+      { of: 'longest-pause', durationMs: scene.longestPauseMs },
     ],
   };
 }
@@ -59,18 +61,21 @@ export function componentOf(
   }
   if (process.kind === 'element') {
     const count = process.service.sessionCount;
+    const load = Math.min(count / fullSessions, 1);
+    if (!process.engine.acceptsSessions)
+      return { ...component, activity: { type: 'deregistered' }, load, verbs: ['start', 'kill'] };
     // By its address, since an element learns the registrar's identifier only with the first keep-alive.
     const [address] = process.engine.state.home?.addresses ?? [];
-    const home = address === undefined ? undefined : process.world.nameOf(address);
-    const isHomeThere = home !== undefined && process.world.process(home) !== undefined;
+    const registrar =
+      address === undefined ? undefined : process.world.process(process.world.nameOf(address));
+    // The element may not have noticed yet that its registrar is off or hangs.
+    const home = registrar?.node.suspended === false ? registrar.name : undefined;
     return {
       ...component,
-      activity: process.engine.acceptsSessions
-        ? { type: 'serves', sessions: count, home }
-        : { type: 'deregistered' },
-      load: Math.min(count / fullSessions, 1),
+      activity: { type: 'serves', sessions: count, home },
+      load,
       verbs: [...verbs, 'drain'],
-      ...(isHomeThere && { home }),
+      ...(home !== undefined && { home }),
     };
   }
   const sessions: Record<string, number> = {};

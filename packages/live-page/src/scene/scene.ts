@@ -1,7 +1,7 @@
 import { CaptureWriter } from '@rserpool/capture';
 import { PoolWorld } from '@rserpool/virtual-network';
 import type { PoolProcess } from '@rserpool/virtual-network';
-import { mayBeginPicture, restCheckIntervalMs, tilesOf } from '../pictures.ts';
+import { mayBeginPicture, percentOf, restCheckIntervalMs, tilesOf } from '../pictures.ts';
 import type { PoolView } from '../view.ts';
 import type { Action, Moment } from './action.ts';
 import { elementNames, idOf, kindOf, nameOf, registrarNames, userNames } from './cast.ts';
@@ -40,8 +40,10 @@ export class Scene {
   /** For Wireshark, which shows the time of the scene as the time of day. */
   readonly packets = new CaptureWriter(keptPacketBytes);
   readonly pictures = new Map<string, TiledPicture>();
-  /** Parts that arrived, complete pictures and the points missing in them, sessions that moved, and the longest pause that a user felt. */
+  /** Parts that arrived, complete pictures, points that never came, sessions that moved, and the longest of the pauses that are over. */
   readonly totals = { parts: 0, pictures: 0, missingPoints: 0, moved: 0, longestPauseMs: 0 };
+  /** Names of the components that are off because they were unplugged. */
+  readonly unplugged = new Set<string>();
   readonly #world: PoolWorld;
   /** Names of the users that wait to begin their next picture. */
   readonly #resting = new Set<string>();
@@ -85,6 +87,18 @@ export class Scene {
     return this.#world.process(name);
   }
 
+  /** The tiles of the picture that a user is getting; none while it rests or is off. */
+  tilesInProgress(name: string): readonly Tile[] {
+    if (this.process(name) === undefined || this.#resting.has(name)) return [];
+    return this.pictures.get(name)?.tiles ?? [];
+  }
+
+  /** The longest pause that a user has felt, or is feeling now. */
+  get longestPauseMs(): number {
+    const tiles = userNames.flatMap((name) => this.tilesInProgress(name));
+    return Math.max(this.totals.longestPauseMs, ...tiles.map(({ runningPauseMs }) => runningPauseMs));
+  }
+
   /** Takes the place of the actions that were still to come. @param actions those of the past, and then others */
   continueWith(actions: readonly Action[]): void {
     this.#actions = actions;
@@ -94,16 +108,36 @@ export class Scene {
   #act({ who, verb }: Action): void {
     const world = this.#world;
     const process = this.process(who);
-    if ((process === undefined) !== (verb === 'start')) return;
-    if (verb === 'start') this.#start(who);
-    if (verb === 'kill') world.kill(who);
-    if (verb === 'unplug') world.kill(who, 'machine');
+    if (verb === 'start') return this.#restart(who);
+    if (process === undefined) return;
+    if (verb === 'kill' || verb === 'unplug') this.#end(who, verb);
     if (verb === 'hang') world.suspend(who);
     if (verb === 'wake') world.resume(who);
-    if (verb === 'drain' && process?.kind === 'element') {
+    if (verb === 'drain' && process.kind === 'element') {
       process.drain();
       this.log.add(who, { type: 'drain' });
     }
+  }
+
+  /** A drained element has nothing left to do, so its process ends without a note. */
+  #restart(name: string): void {
+    const process = this.process(name);
+    if (process?.kind === 'element' && !process.engine.acceptsSessions)
+      this.#world.network.kill(process.node.address, 'process');
+    else if (process !== undefined) return;
+    this.unplugged.delete(name);
+    this.#start(name);
+  }
+
+  #end(name: string, verb: 'kill' | 'unplug'): void {
+    const missingPoints = missingPointsOf(this.tilesInProgress(name));
+    this.totals.longestPauseMs = this.longestPauseMs;
+    if (verb === 'unplug') this.unplugged.add(name);
+    this.#world.kill(name, verb === 'kill' ? 'process' : 'machine');
+    if (missingPoints === 0) return;
+    this.totals.missingPoints += missingPoints;
+    const number = this.pictures.get(name)?.number ?? 0;
+    this.log.add(name, { type: 'picture-lost', number, percent: percentOf(missingPoints), missingPoints });
   }
 
   advanceTo(timeMs: number): void {
@@ -179,21 +213,21 @@ export class Scene {
       picture.tiles.push(
         new Tile(user, parameters, 60 * index, {
           onPart: () => this.totals.parts++,
-          onMoved: (from, to, pauseMs) => {
+          onMoved: ({ fromElementId, pauseMs }, toElementId) => {
             this.totals.moved++;
-            this.totals.longestPauseMs = Math.max(this.totals.longestPauseMs, Math.round(pauseMs));
+            this.totals.longestPauseMs = Math.max(this.totals.longestPauseMs, pauseMs);
             this.log.add(name, {
               type: 'part-moved',
               part: index + 1,
-              from: nameOf(from),
-              to: nameOf(to),
+              from: nameOf(fromElementId),
+              to: nameOf(toElementId),
               pauseMs,
             });
           },
           onComplete: () => {
             if (++picture.completeTiles < picture.tiles.length) return;
-            this.totals.pictures++;
-            const missing = picture.tiles.reduce((sum, tile) => sum + tile.picture.missingPoints, 0);
+            const missing = missingPointsOf(picture.tiles);
+            if (missing === 0) this.totals.pictures++;
             this.totals.missingPoints += missing;
             this.log.add(name, { type: 'picture', number, missingPoints: missing });
             this.#rest(name, this.nowMs);
@@ -201,4 +235,8 @@ export class Scene {
         }),
       );
   }
+}
+
+function missingPointsOf(tiles: readonly Tile[]): number {
+  return tiles.reduce((sum, { picture }) => sum + picture.missingPoints, 0);
 }

@@ -7,10 +7,11 @@ import {
   policyText,
   printable,
 } from '@rserpool/wire';
-import type { ComponentView, PoolView } from '@rserpool/live-page/view';
+import type { ComponentView, PoolView, Total } from '@rserpool/live-page/view';
 import type { StatusBoard } from '../component-status/status-board.ts';
 import { sessionsText } from '../component-status/status-reporter.ts';
 import { descriptionTexts, isFit, stateCounts, userAddressText } from '../registrar-view/registrar-view.ts';
+import { oldListOf, serverAgeMs } from './list-age.ts';
 import type { NetworkWatch, WatchedElement, WatchedRegistrar } from './network-watch.ts';
 import { troubleAmong } from './trouble.ts';
 
@@ -37,8 +38,14 @@ export function networkView(watch: NetworkWatch, board: StatusBoard): PoolView {
   const servers = all.map(([, { element }]) => element);
   const troubleOf = troubleAmong(servers);
   const [expiry] = servers.flatMap((server) => descriptionTexts(server).certificateExpiry || []).sort();
+  const oldList = oldListOf(watch);
+  const listed: readonly Total[] = [
+    { of: 'pools', count: new Set(fit.map(([, { pool }]) => pool)).size },
+    { of: 'servers', count: fit.length },
+  ];
   return {
     nowMs: watch.nowMs,
+    ...(oldList !== undefined && { oldList }),
     components: [
       ...watch.registrars.map((registrar) => registrarView(registrar, owned.get(registrar.id ?? 0) ?? 0)),
       ...fit.map(viewOf),
@@ -48,8 +55,7 @@ export function networkView(watch: NetworkWatch, board: StatusBoard): PoolView {
     notes: watch.events.notes,
     totals: [
       { of: 'registrars', count: watch.registrars.length, working },
-      { of: 'pools', count: new Set(fit.map(([, { pool }]) => pool)).size },
-      { of: 'servers', count: fit.length },
+      ...(oldList === 'never' ? [] : listed),
       ...(board.size === 0 ? [] : [{ of: 'clients', count: users.length } as const]), // nobody reports: unknown
       ...stateCounts(servers).map(([state, count]) => ({ of: state, count })),
       ...(expiry === undefined ? [] : [{ of: 'first-expiry', text: expiry } as const]),
@@ -66,7 +72,9 @@ function registrarView(
     ...{ name, kind: 'registrar', verbs: [] },
     title: id === undefined ? name : `${name} ${idText(id)}`,
     activity:
-      state === 'off' ? { type: 'silent', address: at } : { type: 'watches', address: at, watched: elements },
+      state === 'works'
+        ? { type: 'watches', address: at, watched: elements }
+        : { type: state === 'new' ? 'asked' : 'silent', address: at },
     state: state === 'off' ? 'off' : 'works',
   };
 }
@@ -83,6 +91,7 @@ function elementView(
   const address = userAddressText(userTransport);
   const load = report?.workload === undefined ? loadOf(policy) : report.workload / fullWorkload;
   const texts = descriptionTexts(element);
+  const ageMs = serverAgeMs(watch, homeRegistrarId);
   const ownCount = watch.messageSessionsOf(element) ?? description?.sessions;
   const status =
     report === undefined
@@ -106,6 +115,7 @@ function elementView(
     },
     ...(load !== undefined && { load }),
     ...(home !== undefined && { home }),
+    ...(ageMs !== undefined && { ageMs }),
   };
 }
 

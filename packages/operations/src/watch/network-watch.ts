@@ -50,6 +50,8 @@ export class NetworkWatch {
   readonly #ownId: number;
   readonly #startMs = performance.now();
   #elements: ReadonlyMap<string, WatchedElement> | undefined;
+  /** When a registrar last told its handlespace. */
+  #listedAtMs: number | undefined;
   /** The registrar whose handlespace is read. */
   #source: WatchedRegistrar | undefined;
   readonly #sessionCounts = new WeakMap<WatchedRegistrar, ReadonlyMap<string, number>>();
@@ -68,6 +70,16 @@ export class NetworkWatch {
   /** By name: the identifier, and the pool if several have an element with this identifier. */
   get elements(): ReadonlyMap<string, WatchedElement> {
     return this.#elements ?? new Map();
+  }
+
+  /** When {@link elements} was read; undefined if never. */
+  get listedAtMs(): number | undefined {
+    return this.#listedAtMs;
+  }
+
+  /** The longest time between two handlespaces while some registrar works: the one that is read times out, and another one gets its turn. */
+  get longestListGapMs(): number {
+    return 2 * this.#options.intervalMs + this.#options.timeoutMs;
   }
 
   /** Every known registrar has answered or failed to, and one has told its handlespace unless all have failed. */
@@ -134,6 +146,7 @@ export class NetworkWatch {
       const elements = byName(servers);
       if (this.#elements !== undefined) this.#noteChanges(this.#elements, elements);
       this.#elements = elements;
+      this.#listedAtMs = this.nowMs;
     } catch (error) {
       if (!(error instanceof OperationError) || error.code === ErrorCode.noRegistrar) throw error;
       this.#source = undefined; // it refuses, so another one gets its turn
