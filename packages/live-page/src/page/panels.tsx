@@ -111,8 +111,8 @@ export function Notes({ notes, beganAtMs, lastAction, explainsPauses }: NotesPro
       </ol>
       {explainsPauses && (
         <p class="legend">
-          A pause lasts from one server's last answer to the next server's first. It includes noticing the
-          failure, waiting for a server, and the painting, which is slow on purpose.
+          A pause lasts from one server's last answer to the next server's first. It includes the painting,
+          which is slow on purpose.
         </p>
       )}
     </section>
