@@ -26,7 +26,9 @@ describeInBrowsers('the dashboard', (open) => {
     const startPeer = (id: string) => startRegistrar('--id', id, '--peer', first.enrp, ...options);
     const registrars = [first, await startPeer('0xa2'), await startPeer('0xa3')];
     const elements: PoolElement[] = [];
-    onTestFinished(async () => void (await Promise.all(elements.map((element) => element.deregister(200)))));
+    onTestFinished(async () => {
+      await Promise.all(elements.map((element) => element.deregister(200)));
+    });
     for (let elementId = 1; elementId <= 100; elementId++) {
       const element = await PoolElement.register({
         ...{ pool: elementId <= 60 ? 'orders' : 'payments', elementId, service: `tcp:${8000 + elementId}` },
