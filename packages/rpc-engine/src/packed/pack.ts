@@ -162,7 +162,7 @@ class Packer {
 
   #array(items: readonly unknown[], pathBytes: number): void {
     const { length } = items;
-    if (items.constructor !== Array || 'toJSON' in items) throw notPackable;
+    if ((items.constructor as unknown) !== Array || 'toJSON' in items) throw notPackable;
     if (length > maxValueBytes || addedPropertyOf(items) !== undefined) throw notPackable;
     this.#byte(format.arrayTag);
     this.#count(length);
