@@ -12,6 +12,8 @@ class Shop {
   photo = Buffer.from([1, 2, 3]);
   memory = new ArrayBuffer(4);
   bare = Object.assign(Object.create(null) as Record<string, number>, { a: NaN });
+  slots = Array<unknown>(3);
+  gaps = [undefined];
   position = 0;
   current: unknown = undefined;
 }
@@ -42,6 +44,12 @@ test.each<[string, string, (shop: Shop) => unknown]>([
   ['a field', 'position', (shop) => shop.position++],
   ['a new field', 'extra', (shop) => Object.assign(shop, { extra: 1 })],
   ['a deleted field', 'position', (shop) => Reflect.deleteProperty(shop, 'position')],
+  ['a removed prototype', 'rows', (shop) => Object.setPrototypeOf(rowOf(shop, 7), null)],
+  ['a filled hole', 'slots', (shop) => shop.slots.fill(undefined)],
+  ['a new hole', 'gaps', (shop) => Reflect.deleteProperty(shop.gaps, 0)],
+  ['an array used as a dictionary', 'no data', (shop) => Object.assign(shop.slots, { word: 1 })],
+  ['a property of a long array', 'no data', (shop) => Object.assign(shop.rows, { total: 1 })],
+  ['a property of a date', 'no data', (shop) => Object.assign(rowOf(shop, 7).at, { zone: 'UTC' })],
   ['a function', 'no data', (shop) => (shop.current = Math.abs)],
 ])('a change between two items is found: %s', (_, name, change) => {
   for (const isUsedFirst of [true, false]) {

@@ -1,9 +1,20 @@
+import { addedPropertyOf } from '../array-properties.ts';
 import { lazyTextOf } from '../lazy-fields.ts';
 import { tagOf } from '../value-notes.ts';
 
 type Members = Readonly<Record<string, unknown>>;
 
 const builtInTags = new Set(['Map', 'Set', 'ArrayBuffer', 'Uint8Array']);
+
+interface CopiedArray {
+  readonly items: readonly unknown[];
+  readonly copy: readonly unknown[];
+}
+
+interface CopiedDate {
+  readonly date: Date;
+  readonly timeMs: number;
+}
 
 /** A Map, a Set or bytes, and what `contentOf` has returned for it. */
 interface BuiltIn {
@@ -15,6 +26,8 @@ interface BuiltIn {
  * Tells whether anything has written to some fields of a state, in a small fraction of the time that encoding them takes. It has a shallow
  * copy of each object in them, and compares members by identity. Proxies would tell that sooner, but a handler would notice them, as in
  * `structuredClone`.
+ *
+ * It overlooks a new symbol key or hidden property, which would take longer to find than all else. No state can keep those, so the commit fails.
  */
 export class StateSnapshot {
   readonly #state: object;
@@ -22,10 +35,10 @@ export class StateSnapshot {
   /** The text of a field that is lazy, or else its value. */
   readonly #fields = new Map<string, { readonly lazyText: string | undefined; readonly value: unknown }>();
   readonly #records: Members[] = [];
-  /** The keys and values of all records in turn, and `undefined` at the end of each. */
+  /** For each record: its constructor, which is quicker to read than its prototype, then its keys and values in turn, and `undefined`. */
   readonly #members: unknown[] = [];
-  readonly #arrays: { readonly items: readonly unknown[]; readonly copy: readonly unknown[] }[] = [];
-  readonly #dates: { readonly date: Date; readonly timeMs: number }[] = [];
+  readonly #arrays: CopiedArray[] = [];
+  readonly #dates: CopiedDate[] = [];
   readonly #builtIns: BuiltIn[] = [];
 
   /** @param names of fields that have just been encoded, so they hold plain data without cycles */
@@ -44,9 +57,9 @@ export class StateSnapshot {
   get isCurrent(): boolean {
     return (
       this.#hasSameFields() &&
-      this.#arrays.every(({ items, copy }) => hasSameItems(items, copy)) &&
+      this.#arrays.every(isSameArray) &&
       this.#hasSameRecords() &&
-      this.#dates.every(({ date, timeMs }) => Object.is(date.getTime(), timeMs)) &&
+      this.#dates.every(isSameDate) &&
       this.#builtIns.every(({ value, content }) => hasSameItems(contentOf(value), content))
     );
   }
@@ -67,6 +80,7 @@ export class StateSnapshot {
 
   #addRecord(record: Members): void {
     this.#records.push(record);
+    this.#members.push(record.constructor);
     for (const key in record) this.#members.push(key, record[key]);
     this.#members.push(undefined);
     for (const key in record) this.#add(record[key]);
@@ -92,6 +106,7 @@ export class StateSnapshot {
     const members = this.#members;
     let at = 0;
     for (const record of this.#records) {
+      if (!Object.is(members[at++], record.constructor)) return false;
       for (const key in record)
         if (members[at++] !== key || !Object.is(members[at++], record[key])) return false;
       if (members[at++] !== undefined) return false;
@@ -115,6 +130,18 @@ function contentOf(value: object): unknown[] | Uint8Array {
       return new Uint8Array(buffer, byteOffset, length); // the `slice` of a Buffer would make no copy
     }
   }
+}
+
+/** An added property, as when an array is used as a dictionary, makes the state fail. So it counts as a change. */
+function isSameArray({ items, copy }: CopiedArray): boolean {
+  if (!hasSameItems(items, copy) || addedPropertyOf(items) !== undefined) return false;
+  if (!copy.includes(undefined)) return true;
+  for (let index = 0; index < copy.length; index++) if (index in items !== index in copy) return false;
+  return true;
+}
+
+function isSameDate({ date, timeMs }: CopiedDate): boolean {
+  return Object.is(date.getTime(), timeMs) && Object.keys(date).length === 0;
 }
 
 function hasSameItems(items: ArrayLike<unknown>, copy: ArrayLike<unknown>): boolean {
