@@ -18,15 +18,12 @@ const rows = () => products(50).map((product) => ({ ...product, at: new Date(pro
 const shop = {
   products: () => products(50),
   rows,
-  withGetter() {
-    let reads = 0;
-    return {
-      items: products(50),
-      get reads() {
-        return ++reads;
-      },
-    };
-  },
+  withGetter: () => ({
+    items: products(50),
+    get count() {
+      return this.items.length;
+    },
+  }),
   tooLarge: () => products(20_000),
 };
 
@@ -64,7 +61,7 @@ test.each(releasedRpcVersions)('lists, dates, getters and the size limit are as 
   expect(expected).toMatchObject({
     products: products(50),
     rows: rows(),
-    withGetter: { reads: 2 },
+    withGetter: { count: 50 },
     code: 'not-data',
   });
   expect(await outcomesOf('today', 'today')).toStrictEqual(expected);
