@@ -119,6 +119,18 @@ describeInBrowsers('the live page', (open) => {
     await expectText(page, ':focus').toBe('Start s');
   });
 
+  test('Space plays after a click on a button, and presses a button that the keyboard has focused', async () => {
+    const page = await open(`${address}#seed=1&at=3`);
+    await expectTime(page, '3.0 s');
+    await button(page, /^Kill the busiest/).click();
+    await page.keyboard.press(' ');
+    await expectText(page, '.rail .play').toContain('Pause');
+    expect(await page.locator('.component.off').count()).toBe(1);
+    await button(page, /^Kill the busiest/).press(' ');
+    await expect.poll(() => page.locator('.component.off').count(), patient).toBe(2);
+    await expectText(page, '.rail .play').toContain('Pause');
+  });
+
   test('on a phone, the pictures and the slider share the screen', async () => {
     const page = await open(`${address}#seed=1&at=3`, phone);
     await expectTime(page, '3.0 s');

@@ -41,6 +41,10 @@ export function App({ source, mode }: { readonly source: Source; readonly mode: 
     if (map.current !== null) observer.observe(map.current);
     return () => observer.disconnect();
   }, []);
+  useEffect(() => {
+    if (player !== undefined) addEventListener('click', releaseFocus);
+    return () => removeEventListener('click', releaseFocus);
+  }, [player]);
   useKeys(({ key, target, repeat }) => {
     if (map.current !== null && moveFocus(map.current, selected?.name ?? '', key)) return true;
     if (key === ' ' && player !== undefined) {
@@ -105,6 +109,12 @@ function moveFocus(map: HTMLElement, selectedName: string, key: string): boolean
 function keepFocus(): void {
   if (document.activeElement?.closest('.selected'))
     document.querySelector<HTMLElement>('.component[aria-pressed=true]')?.focus({ preventScroll: true });
+}
+
+/** A button that the mouse has clicked gives up the focus, so that Space pauses instead of pressing it again. */
+function releaseFocus({ detail: clickCount, target }: MouseEvent): void {
+  if (clickCount > 0 && target instanceof Element)
+    target.closest<HTMLElement>('button:not(.component), summary')?.blur();
 }
 
 /** What the visitor has chosen, while it is there. */
