@@ -160,3 +160,14 @@ test('while all servers are off the longest pause grows, and it stays when the s
   );
   expect(scene.totals.missingPoints).toBe(0);
 });
+
+test('no session leaves the only server, which is busy but healthy', () => {
+  const scene = sceneAt('at=5&do=kill-B-3,kill-C-3,kill-D-3,kill-E-3,kill-F-3');
+  const { moved, pictures } = scene.totals;
+  scene.advanceTo(40_000);
+  expect(scene.log.notes.filter(({ event }) => event.type === 'part-moved' && event.from === 'A')).toEqual(
+    [],
+  );
+  expect(scene.totals.moved).toBe(moved);
+  expect(scene.totals.pictures).toBeGreaterThan(pictures);
+});

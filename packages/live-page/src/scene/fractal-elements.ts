@@ -6,6 +6,8 @@ import type { ElementService, ServiceContext } from '@rserpool/virtual-network';
 
 /** Time for a part of a picture when an element has one session. Sessions share the element, as they share a processor. */
 const partMs = 110;
+/** More sessions slow an element no further. Its parts must come within the users' silence timeout (painting-user.ts), or it seems to hang. */
+const maxSlowdown = 6;
 
 /** The fractal service in virtual time: the same work as `rserpool serve fractal`, at the speed of a slow machine. */
 export class FractalElements implements ElementService {
@@ -39,7 +41,7 @@ export class FractalElements implements ElementService {
   }
 
   readonly #nextPartMs = (): number =>
-    partMs * this.#sessions.size * this.#context.random.nextBetween(0.7, 1.3);
+    partMs * Math.min(this.#sessions.size, maxSlowdown) * this.#context.random.nextBetween(0.7, 1.3);
 }
 
 class FractalSession implements ServedSessionHandler {
