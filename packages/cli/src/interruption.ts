@@ -5,6 +5,8 @@ import { ExitCode, CommandError } from './exit-code.ts';
 export class Interruption {
   readonly #controller = new AbortController();
   #exitCode: ExitCode | undefined;
+  /** Set while the command handles the next signal itself. */
+  #nextSignal: AbortController | undefined;
 
   /** Listens for signals from now on. The first one asks for a graceful shutdown, the second one exits at once. */
   constructor() {
@@ -20,6 +22,12 @@ export class Interruption {
   /** The exit code of a command that was interrupted before it finished; undefined without a signal. */
   get exitCode(): ExitCode | undefined {
     return this.#exitCode;
+  }
+
+  /** Fires at the next signal, which then does not exit the process. The one after it does. */
+  catchNextSignal(): AbortSignal {
+    this.#nextSignal ??= new AbortController();
+    return this.#nextSignal.signal;
   }
 
   /** Also stops when standard input closes, so that this process does not outlive its parent. */
@@ -41,7 +49,9 @@ export class Interruption {
   }
 
   #onSignal(exitCode: ExitCode, signal: string): void {
-    if (this.#exitCode !== undefined) process.exit(exitCode);
+    if (this.#exitCode !== undefined && this.#nextSignal === undefined) process.exit(exitCode);
+    this.#nextSignal?.abort();
+    this.#nextSignal = undefined;
     this.#exitCode = exitCode;
     this.abort(`received ${signal}`);
   }

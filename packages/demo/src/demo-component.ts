@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events';
 import type { Cause, PoolEvent } from '@rserpool/live-page/events';
 import type { Verb } from '@rserpool/live-page/view';
 import { printable } from '@rserpool/wire';
@@ -113,15 +114,17 @@ export class LocalComponent implements Component {
     }
   }
 
-  /** Shuts it down gracefully, and kills it if it hangs or takes longer than `limitMs`. */
-  async end(limitMs: number): Promise<void> {
+  /** Shuts it down gracefully, and kills it if it hangs, takes longer than `limitMs`, or `hurry` fires. */
+  async end(limitMs: number, hurry?: AbortSignal): Promise<void> {
     const process = this.#process;
     if (process === undefined || this.#phase === 'off') return;
     if (this.#phase === 'unplugged') this.act('wake');
     const limit = setTimeout(() => process.kill('SIGKILL'), this.#phase === 'hangs' ? 0 : limitMs);
     this.#phase = 'leaves';
     process.tell('SIGTERM');
+    const listener = hurry && addAbortListener(hurry, () => process.kill('SIGKILL'));
     await process.exited;
+    listener?.[Symbol.dispose]();
     clearTimeout(limit);
   }
 

@@ -64,15 +64,15 @@ export class DemoNetwork {
   }
 
   /** Lets the users wait for outstanding replies. One that hangs is woken for that. */
-  async endUsers(): Promise<void> {
+  async endUsers(hurry: AbortSignal): Promise<void> {
     const users = this.of('user');
     for (const user of users) if (user.phase === 'hangs') user.act('wake');
-    await Promise.all(users.map((user) => user.end(userEndLimitMs)));
+    await Promise.all(users.map((user) => user.end(userEndLimitMs, hurry)));
   }
 
   /** Shuts these components down gracefully. */
-  async end(kind: 'element' | 'registrar'): Promise<void> {
-    await Promise.all(this.of(kind).map((component) => component.end(endLimitMs)));
+  async end(kind: 'element' | 'registrar', hurry: AbortSignal): Promise<void> {
+    await Promise.all(this.of(kind).map((component) => component.end(endLimitMs, hurry)));
   }
 
   #order(name: string): DemoOrder {

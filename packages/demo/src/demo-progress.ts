@@ -16,7 +16,10 @@ export function stepSentence(step: DemoStep, wording: Wording = 'manual'): strin
     case 'visited':
       return 'somebody watches in a browser, and decides what happens';
     case 'ending':
-      return `the ${{ manual: 'clients', rfc: 'users' }[wording]} stop, and wait for outstanding replies`;
+      return {
+        manual: 'the clients stop, and wait up to 10 s for answers to their pings; Ctrl+C skips the wait',
+        rfc: 'the users stop, and wait for outstanding replies',
+      }[wording];
     case 'refused':
       return `${step.address} was refused: ${step.reason}`;
   }

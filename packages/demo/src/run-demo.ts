@@ -28,6 +28,8 @@ export interface DemoOptions {
   readonly insecure: boolean;
   /** Stops the demo early. It still shuts down every process. */
   readonly signal: AbortSignal;
+  /** Is called when the shutdown begins. If the returned signal fires, the processes are killed instead of awaited. */
+  readonly catchNextSignal: () => AbortSignal;
   /** Receives the address of the live page, before any process starts. */
   readonly onPage: (url: string) => void;
   /** Is called as soon as other machines can join. */
@@ -93,13 +95,14 @@ export async function runDemo(options: DemoOptions): Promise<DemoEnd> {
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {
+    const hurry = options.catchNextSignal();
     if (phase === 'running') progress({ type: 'ending' });
     phase = 'ending';
     stopStaggering();
-    await network.endUsers();
+    await network.endUsers(hurry);
     record.close();
-    await Promise.all([machines.close(), network.end('element')]);
-    await network.end('registrar');
+    await Promise.all([machines.close(), network.end('element', hurry)]);
+    await network.end('registrar', hurry);
     phase = 'ended';
     await page.close();
   }

@@ -79,6 +79,20 @@ describeInBrowsers('the demo', (open) => {
     expect(layouts).toEqual(layouts.slice(0, 1));
   });
 
+  test('without servers, Ctrl+C says what it waits for, and a second one still ends with the figures', async () => {
+    const { demo, page } = await visit();
+    for (const key of 'k ArrowRight k ArrowRight k ArrowRight k ArrowRight k'.split(' '))
+      await page.keyboard.press(key);
+    await expectText(page, '[name=Anna]').toContain('looks for a server');
+    demo.kill('SIGINT');
+    await demo.line('wait up to 10 s for answers to their pings; Ctrl+C skips the wait');
+    demo.kill('SIGINT');
+    const { code, stdout } = await demo.end();
+    expect(code).toBe(ExitCode.interrupted);
+    expect(stdout.split('\n').at(-1)).toMatch(/^Failed: Anna lost \d+ of \d+ pings/);
+    await expectText(page, status).toMatch(/^The demo has ended\./);
+  });
+
   test('over TLS it offers no unplugging, and a client that is killed in mid-picture has lost it', async () => {
     const { demo, page } = await visit('--tls');
     expect(await page.locator('.stage').textContent()).not.toMatch(/unplug/i);

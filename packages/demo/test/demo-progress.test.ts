@@ -7,7 +7,7 @@ test.each<[step: DemoStep, text: string, json?: string]>([
   [{ type: 'visited' }, 'somebody watches in a browser, and decides what happens'],
   [
     { type: 'ending' },
-    'the clients stop, and wait for outstanding replies',
+    'the clients stop, and wait up to 10 s for answers to their pings; Ctrl+C skips the wait',
     'the users stop, and wait for outstanding replies',
   ],
   [

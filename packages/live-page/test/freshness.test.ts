@@ -41,7 +41,13 @@ test.each<
     true,
     'The demo cannot be reached. This page shows how things were 1 s ago, and keeps trying.',
   ],
-  [{ phase: 'ending' }, 'open', 0, false, 'The demo is ending …'],
+  [
+    { phase: 'ending' },
+    'open',
+    0,
+    false,
+    'The demo is ending. Its clients wait up to 10 s for answers to their pings …',
+  ],
   [
     { phase: 'ended' },
     'lost',

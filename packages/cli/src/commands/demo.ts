@@ -104,6 +104,7 @@ export const demoCommand = defineCommand({
       insecure,
       inviteAt,
       signal,
+      catchNextSignal: () => interruption.catchNextSignal(),
       onPage: (url) => printer.page(url),
       onInvitation: (invitation) => printer.invitation(invitation),
       onEvent,
@@ -140,7 +141,7 @@ class DemoPrinter {
   page(url: string): void {
     if (this.#isJson) return this.#output.json({ event: 'page', url });
     this.#lines.line(`To watch these processes and to kill them yourself, open ${url}`);
-    this.#lines.remind(`\nThe demo keeps running while this page is open:\n  ${url}\n`);
+    this.#lines.remind(`\nThe demo's page:\n  ${url}\n`);
   }
 
   /** The page is gone, so its address is of no more use. */

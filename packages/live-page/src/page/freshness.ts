@@ -21,7 +21,7 @@ export interface Freshness {
 const phaseNotices = {
   starting: 'The demo is starting its processes …',
   running: undefined,
-  ending: 'The demo is ending …',
+  ending: 'The demo is ending. Its clients wait up to 10 s for answers to their pings …',
 };
 
 /** Decides whether the latest view of a command may be shown as the present. */
