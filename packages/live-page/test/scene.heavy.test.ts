@@ -171,3 +171,17 @@ test('no session leaves the only server, which is busy but healthy', () => {
   expect(scene.totals.moved).toBe(moved);
   expect(scene.totals.pictures).toBeGreaterThan(pictures);
 });
+
+test.each(['kill', 'unplug', 'hang'])(
+  'after %s of a registrar, the log names the new one of each server',
+  (verb) => {
+    const scene = sceneAt(`at=2&do=${verb}-R1-3`);
+    const orphans = scene.view.components.filter(({ home }) => home === 'R1');
+    expect(orphans).not.toEqual([]);
+    scene.advanceTo(12_000);
+    for (const { name } of orphans)
+      expect(
+        scene.log.notes.map(sentenceOf).filter((text) => text.startsWith(`Server ${name} is now`)),
+      ).toEqual([expect.stringMatching(`watched by ${boxOf(scene, name)?.home}, \\d+ ms after R1 stopped$`)]);
+  },
+);

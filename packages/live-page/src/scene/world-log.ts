@@ -51,6 +51,10 @@ export class WorldLog extends EventLog implements WorldObserver {
   readonly #world: PoolWorld;
   readonly #registrars = new Map<number, string>();
   readonly #elements = new Map<number, string>();
+  /** The name of each element's latest home registrar, by the element's identifier. */
+  readonly #homes = new Map<number, string>();
+  /** Since when each process that is off or hangs has been so, by name. */
+  readonly #stoppedAtMs = new Map<string, number>();
   #messageCount = 0;
 
   /** @param startMs the time of the world from which the page counts */
@@ -86,12 +90,15 @@ export class WorldLog extends EventLog implements WorldObserver {
     const process = this.#world.process(name);
     if (process?.kind === 'registrar') this.#registrars.set(process.engine.id, name);
     if (process?.kind === 'element') this.#elements.set(process.elementId, name);
+    if (change === 'started' || change === 'resumed') this.#stoppedAtMs.delete(name);
+    else if (!this.#stoppedAtMs.has(name)) this.#stoppedAtMs.set(name, this.nowMs);
     this.add(name, { type: verbs[change] });
   }
 
   onEvent({ name }: WorldProcess, event: ProcessEvent): void {
-    if (event.type === 'registered' && 'again' in event && !event.again)
-      this.add(this.elementName(event.elementId) ?? '?', { type: 'registered', home: name });
+    if (event.type === 'registered' && 'again' in event) this.#onHome(event.elementId, name, !event.again);
+    if (event.type === 'home-changed' && this.registrarName(event.toId) === name)
+      this.#onHome(event.elementId, name, false);
     if (event.type === 'removed' && this.registrarName(event.homeRegistrarId) === name)
       this.add(this.elementName(event.elementId) ?? '?', { type: 'removed', reason: event.reason });
     if (event.type === 'peer-down')
@@ -116,6 +123,18 @@ export class WorldLog extends EventLog implements WorldObserver {
     const controlKind = message.data[0] === asapMessages.error.code ? 'ASAP' : 'cookie';
     const kind = isControl ? controlKind : 'data';
     this.#sent(kind, by, to, () => ({ ...this.#sessionWords(message), bytes: message.data }));
+  }
+
+  /** A registrar has accepted an element's registration, or has taken the element over. */
+  #onHome(elementId: number, home: string, isNewInPool: boolean): void {
+    const element = this.elementName(elementId) ?? '?';
+    const from = this.#homes.get(elementId);
+    this.#homes.set(elementId, home);
+    if (isNewInPool || from === undefined) return this.add(element, { type: 'registered', home });
+    if (from === home) return;
+    const stoppedAtMs = this.#stoppedAtMs.get(from);
+    if (stoppedAtMs === undefined) this.add(element, { type: 'new-home', home });
+    else this.add(element, { type: 'adopted', home, from, afterMs: this.nowMs - stoppedAtMs });
   }
 
   #sent(
