@@ -26,7 +26,7 @@ const obstacles: Readonly<Record<Phase, string>> = {
  * @returns a sentence if the deed is impossible
  */
 export function doDeed(
-  { components, pool, phase }: DemoState,
+  { components, record, pool, phase }: DemoState,
   deed: Deed,
   cause?: Cause,
 ): string | undefined {
@@ -38,5 +38,6 @@ export function doDeed(
   if (!verbsIn(pool).includes(verb)) return rejectionSentence(deed, 'does not use SCTP in UDP');
   if (verbsOf(component, pool).includes(verb)) component.act(verb, cause);
   else if (component.phase !== goals[verb]) return rejectionSentence(deed, obstacles[component.phase]);
+  record.lastDeed = deed;
   return undefined;
 }

@@ -1,7 +1,7 @@
 import { idOf, kindOf, nameOf, userNames } from '@rserpool/live-page/cast';
 import { EventLog, type PoolEvent, type RemovalReason } from '@rserpool/live-page/events';
 import { sentenceOf } from '@rserpool/live-page/sentences';
-import type { Total } from '@rserpool/live-page/view';
+import type { Deed, Total } from '@rserpool/live-page/view';
 import * as z from 'zod';
 import type { Component, ComponentObserver, LifeEvent } from './demo-component.ts';
 import type { DemoEvent } from './demo-process.ts';
@@ -22,6 +22,8 @@ export class DemoRecord implements ComponentObserver {
   readonly log: EventLog;
   readonly homes: HomeRecord;
   readonly moves: DemoMove[] = [];
+  /** The latest thing that a visitor or the story has done. */
+  lastDeed: Deed | undefined;
   readonly #killed: string[] = [];
   readonly #crashed: string[] = [];
   readonly #users = new Map<string, UserRecord>();

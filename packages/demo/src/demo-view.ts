@@ -37,6 +37,7 @@ export function demoView(state: DemoState, previous: PoolView | undefined): Pool
     totals: record.totals,
     verbs: verbsIn(pool),
     phase,
+    lastDeed: record.lastDeed,
     pictures: userNames.flatMap((user) => pictureOf(user, record, previous) ?? []),
   };
 }

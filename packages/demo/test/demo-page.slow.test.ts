@@ -84,6 +84,8 @@ describeInBrowsers('the demo', (open) => {
     for (const key of 'k ArrowRight k ArrowRight k ArrowRight k ArrowRight k'.split(' '))
       await page.keyboard.press(key);
     await expectText(page, '[name=Anna]').toContain('looks for a server');
+    await page.reload();
+    await expectText(page, '.last-action').toMatch(/^Last action: Server [A-E] was killed\.$/);
     demo.kill('SIGINT');
     await demo.line('wait up to 10 s for answers to their pings; Ctrl+C skips the wait');
     demo.kill('SIGINT');

@@ -21,6 +21,8 @@ export interface PoolView {
   readonly verbs?: readonly Verb[];
   /** Of the demo. */
   readonly phase?: 'starting' | 'running' | 'ending' | 'ended';
+  /** Of the demo: the latest thing that was done to a component, for a page that was loaded afterwards. */
+  readonly lastDeed?: Deed | undefined;
   /** Of a network, while no registrar confirms the list of servers: its age, or `never` if there is no list yet. */
   readonly oldList?: { readonly ageMs: number } | 'never';
 }

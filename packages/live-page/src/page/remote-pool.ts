@@ -13,7 +13,8 @@ const ageRedrawMs = 500;
 /** Shows the pool of the command that served this page. */
 export class RemotePool implements Source {
   beganAtMs: number | undefined;
-  lastAction: string | undefined;
+  /** What was last done on this page, since it was loaded. */
+  #ownAction: string | undefined;
   #view: PoolView = { nowMs: 0, components: [], notes: [], totals: [] };
   #connection: Contact['connection'] = 'connecting';
   /** When the latest view arrived, by the time of day, which also passes while the computer sleeps. */
@@ -34,6 +35,11 @@ export class RemotePool implements Source {
 
   get freshness(): Freshness {
     return freshnessOf(this.#view, { connection: this.#connection, silentForMs: this.#silentForMs });
+  }
+
+  get lastAction(): string | undefined {
+    const { lastDeed } = this.#view;
+    return this.#ownAction ?? (lastDeed && `${actionSentence([lastDeed])}.`);
   }
 
   get pictures(): ReadonlyMap<string, Picture> | undefined {
@@ -92,7 +98,7 @@ export class RemotePool implements Source {
     void Promise.all(deeds.map((deed) => this.#post(deed))).then((rejections) => {
       const done = deeds.filter((_, index) => rejections[index] === undefined);
       const sentences = new Set([done.length === 0 ? undefined : `${actionSentence(done)}.`, ...rejections]);
-      this.lastAction = [...sentences].filter((sentence) => sentence !== undefined).join(' ');
+      this.#ownAction = [...sentences].filter((sentence) => sentence !== undefined).join(' ');
       this.#onNews();
     });
   }
