@@ -26,6 +26,7 @@ export class DemoRecord implements ComponentObserver {
   lastDeed: Deed | undefined;
   readonly #killed: string[] = [];
   readonly #crashed: string[] = [];
+  readonly #workingElements = new Set<string>();
   readonly #users = new Map<string, UserRecord>();
   readonly #onEvent: (who: string, event: PoolEvent) => void;
   #isClosed = false;
@@ -90,6 +91,7 @@ export class DemoRecord implements ComponentObserver {
     this.add(name, event);
     const kind = kindOf(name);
     if (kind === 'user' && phase === 'off') for (const loss of this.user(name).onGone()) this.add(name, loss);
+    if (kind === 'element') this.#onElementPhase(name, phase);
     if (kind === 'element' && event?.type === 'start') this.homes.onElementStart(idOf(name));
     if (kind !== 'registrar') return;
     if (event?.type === 'start' || event?.type === 'wake')
@@ -101,6 +103,12 @@ export class DemoRecord implements ComponentObserver {
     if (this.#isClosed) return;
     if (kindOf(name) === 'registrar') this.#onRegistrar(idOf(name), report);
     else if (kindOf(name) === 'user') this.add(name, this.user(name).onReport(report));
+  }
+
+  #onElementPhase(name: string, phase: Component['phase']): void {
+    if (phase === 'works') this.#workingElements.add(name);
+    else if (this.#workingElements.delete(name) && this.#workingElements.size === 0)
+      this.add(name, { type: 'last-server' });
   }
 
   #onRegistrar(id: number, report: DemoEvent): void {

@@ -48,6 +48,10 @@ class FakeDemo {
     phase: 'running',
   };
 
+  constructor() {
+    for (const component of this.components) this.record.onChange(component, undefined);
+  }
+
   do(verb: Verb, who: string): string | undefined {
     return doDeed(this.state, { verb, who });
   }
@@ -247,4 +251,16 @@ test('a deed that is done already is no error, and an impossible one gets a sent
   demo.state = { ...demo.state, phase: 'ending' };
   expect(demo.do('start', 'A')).toBe('The demo is ending.');
   expect(demoView(demo.state, undefined).components.flatMap(({ verbs }) => verbs)).toEqual([]);
+});
+
+test('the log says once that the clients wait, when the last server stops working', () => {
+  const demo = new FakeDemo();
+  demo.do('kill', 'A');
+  demo.do('hang', 'B');
+  demo.do('kill', 'B');
+  expect(demo.log.slice(1)).toEqual([
+    'Server B hangs',
+    'Server B was the last working server, so the clients wait for one',
+    'Server B was killed (SIGKILL)',
+  ]);
 });

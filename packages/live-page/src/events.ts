@@ -28,6 +28,8 @@ export type PoolEvent =
   | { readonly type: 'new-home'; readonly home: string | undefined }
   | { readonly type: 'adopted'; readonly home: string; readonly from: string; readonly afterMs: number }
   | { readonly type: 'no-registrar' }
+  /** It has stopped serving, and no other element serves. */
+  | { readonly type: 'last-server' }
   | { readonly type: 'state'; readonly state: string; readonly reason?: string }
   // Of a registrar
   | { readonly type: 'silent' | 'answers' }
@@ -99,6 +101,7 @@ const badNews = new Set<PoolEvent['type']>([
   'unplug',
   'hang',
   'exit',
+  'last-server',
   'silent',
   'peer-down',
   'lost',

@@ -98,6 +98,8 @@ export function predicateOf(event: Exclude<PoolEvent, { type: OwnSentence }>): s
       return `is now watched by ${event.home}, ${event.afterMs} ms after ${event.from} stopped`;
     case 'no-registrar':
       return 'looks for a registrar';
+    case 'last-server':
+      return 'was the last working server, so the clients wait for one';
     case 'state':
       return `is ${event.state}${event.reason ? `: ${event.reason}` : ''}`;
     case 'silent':

@@ -154,6 +154,8 @@ test('while all servers are off the longest pause grows, and it stays when the s
   const kills = Array.from('ABCDEF', (name) => `kill-${name}-1`).join();
   const scene = sceneAt(`at=6&do=${kills},start-A-6`);
   expect(scene.longestPauseMs).toBeGreaterThanOrEqual(5_000);
+  expect(scene.log.notes.filter(({ event }) => event.type === 'last-server')).toMatchObject([{ who: 'F' }]);
+  expect(boxOf(scene, 'Anna')?.activity).toEqual({ type: 'searches' });
   scene.advanceTo(14_000);
   expect(scene.log.notes.map(sentenceOf).join()).toMatch(
     /Server A continued [^,]* where it had stopped, after a pause of \d{4,} ms/,

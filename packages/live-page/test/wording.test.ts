@@ -78,6 +78,15 @@ const events: Record<
     ],
   ],
   'no-registrar': [['A', {}, 'plain', 'Server A looks for a registrar', 'looks for a registrar']],
+  'last-server': [
+    [
+      'A',
+      {},
+      'bad',
+      'Server A was the last working server, so the clients wait for one',
+      'was the last working server, so the clients wait for one',
+    ],
+  ],
   state: [
     ['A', { state: 'serving', reason: '' }, 'plain', 'Server A is serving', 'is serving'],
     [

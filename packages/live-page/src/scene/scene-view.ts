@@ -84,5 +84,6 @@ export function componentOf(
     if (element !== undefined) sessions[element] = (sessions[element] ?? 0) + 1;
   }
   const count = Object.values(sessions).reduce((sum, some) => sum + some, 0);
+  if (count === 0 && elementIds.length > 0) return { ...component, activity: { type: 'searches' }, sessions };
   return { ...component, activity: { type: 'uses', sessions: count }, sessions };
 }

@@ -99,6 +99,13 @@ export class Scene {
     return Math.max(this.totals.longestPauseMs, ...tiles.map(({ runningPauseMs }) => runningPauseMs));
   }
 
+  #hasServer(): boolean {
+    return elementNames.some((name) => {
+      const process = this.process(name);
+      return process?.kind === 'element' && !process.node.suspended && process.engine.acceptsSessions;
+    });
+  }
+
   /** Takes the place of the actions that were still to come. @param actions those of the past, and then others */
   continueWith(actions: readonly Action[]): void {
     this.#actions = actions;
@@ -146,7 +153,9 @@ export class Scene {
       if (action === undefined || action.atMs > timeMs) break;
       this.#nextAction++;
       this.#runTo(action.atMs);
+      const hadServer = this.#hasServer();
       this.#act(action);
+      if (hadServer && !this.#hasServer()) this.log.add(action.who, { type: 'last-server' });
     }
     this.#runTo(timeMs);
   }
