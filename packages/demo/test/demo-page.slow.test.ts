@@ -45,7 +45,7 @@ describeInBrowsers('the demo', (open) => {
     await expectText(page, 'figure:first-child span').toMatch(/^[1-5]\d %$/);
     await story(/^Kill the busiest/).dblclick();
     await expectText(page, '.notes').toMatch(
-      /Server [A-E] continued part \d of \w+'s picture where [A-E] stopped, after a pause of \d+ ms/,
+      /Server [A-E] continued part \d of \w+'s picture in place of [A-E], after a pause of \d+ ms/,
     );
     await story(/^Kill all registrars but one/).click();
     await expectText(page, '.last-action').toMatch(/^Last action: R\d and R\d were killed\.$/);

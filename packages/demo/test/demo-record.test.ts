@@ -123,7 +123,7 @@ test('pings wait while no server works, and the pause grows; one row and one fig
   });
   demo.nowMs = 40_005;
   demo.ping(401, 401, 'B');
-  expect(demo.log.at(-1)).toBe("Server B continued Anna's pings where A stopped, after a pause of 40005 ms");
+  expect(demo.log.at(-1)).toBe("Server B continued Anna's pings in place of A, after a pause of 40005 ms");
   expect(demo.header).toMatchObject({
     answers: '401',
     'pings waiting': '0',
@@ -148,9 +148,7 @@ test('a part of a picture has the same measure of a pause, also if the same serv
   demo.report('Anna', 'tile', { tile: 4, elementId: idOf('A') });
   demo.nowMs = 916;
   demo.paint(4, 'A', 3, 3);
-  expect(demo.log).toEqual([
-    "Server A continued part 5 of Anna's picture where it had stopped, after a pause of 916 ms",
-  ]);
+  expect(demo.log).toEqual(["Server A continued part 5 of Anna's picture after a pause of 916 ms"]);
 });
 
 test('what a killed client was waiting for is lost at once, and the client keeps one row', () => {

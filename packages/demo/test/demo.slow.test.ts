@@ -76,7 +76,7 @@ test('the last screen lists the moved parts of pictures, and counts moved sessio
   await expect.poll(painter, patient).toBeDefined();
   const killed = painter()?.name ?? '';
   expect(await postDeed(url, 'kill', killed)).toEqual([204, '']);
-  await expect.poll(() => demo.stdout, patient).toMatch(new RegExp(`picture where ${killed} stopped`));
+  await expect.poll(() => demo.stdout, patient).toMatch(new RegExp(`picture in place of ${killed}`));
   // A session that has moved is counted with its first answer from the next server, so wait until the pictures of the kill are complete.
   const interrupted = view()?.pictures?.map(({ number }) => number) ?? [];
   const areComplete = () => interrupted.every((number, at) => (view()?.pictures?.[at]?.number ?? 0) > number);

@@ -160,7 +160,7 @@ test.skipIf(isMissing)(
     await expect.poll(() => isRunning(pid), patient).toBe(false);
     await expectWholePicture(page, number);
     expect(await page.locator('.notes').innerText()).toMatch(
-      new RegExp(`Server [A-I] continued part \\d of Anna's picture where ${name} stopped`),
+      new RegExp(`Server [A-I] continued part \\d of Anna's picture in place of ${name}`),
     );
     await page.keyboard.press('s');
     await expect.poll(() => box.innerText(), patient).toContain('watched by R');

@@ -74,8 +74,9 @@ function continuation(
   session: string,
   { from, to, pauseMs }: Extract<PoolEvent, { type: 'moved' | 'part-moved' }>,
 ): string {
-  const previous = from === to ? 'it had' : from;
-  return `${subjectOf(to)} continued ${session} where ${previous} stopped, after a pause of ${pauseMs} ms`;
+  // A session also moves when its client hangs, so this does not say that the previous server has failed.
+  const previous = from === to ? '' : ` in place of ${from},`;
+  return `${subjectOf(to)} continued ${session}${previous} after a pause of ${pauseMs} ms`;
 }
 
 type OwnSentence = 'moved' | 'part-moved' | 'picture' | 'joined' | 'left' | 'lost';

@@ -114,7 +114,7 @@ describe.skipIf(isMissing)('the live page', () => {
       const content = await contentOf(page);
       expect(content.split('\n')).toEqual(expect.arrayContaining(factsOfMoment));
       expect(content).toMatch(/R[23] lost contact with R1/);
-      expect(content).toMatch(/Server [C-F] continued part \d of \w+'s picture where B stopped/);
+      expect(content).toMatch(/Server [C-F] continued part \d of \w+'s picture in place of B/);
       expect(content).toBe(await contentOf(await open(moment)));
       expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
       expect(await page.title()).toBe('RSerPool live: a simulated pool');

@@ -50,7 +50,7 @@ test('killing the busiest server moves a part of a picture, whenever the visitor
     watch(3_000);
     const texts = scene.log.notes.filter(({ atMs }) => atMs > killedAtMs).map(sentenceOf);
     expect(texts.join('\n'), `at ${killedAtMs} ms`).toMatch(
-      new RegExp(`continued part \\d .* where ${killed} stopped`),
+      new RegExp(`continued part \\d .* in place of ${killed}`),
     );
     play('Start everything');
     watch(pauseMs);
@@ -158,7 +158,7 @@ test('while all servers are off the longest pause grows, and it stays when the s
   expect(boxOf(scene, 'Anna')?.activity).toEqual({ type: 'searches' });
   scene.advanceTo(14_000);
   expect(scene.log.notes.map(sentenceOf).join()).toMatch(
-    /Server A continued [^,]* where it had stopped, after a pause of \d{4,} ms/,
+    /Server A continued [^,]* after a pause of \d{4,} ms/,
   );
   expect(scene.totals.missingPoints).toBe(0);
 });
