@@ -99,7 +99,7 @@ export interface ComponentView {
   readonly kind: 'registrar' | 'element' | 'user';
   readonly activity: Activity;
   readonly state: 'works' | 'hangs' | 'off';
-  /** Of an element in a real network that no registrar vouches for now: how long ago one did. */
+  /** Of an element in a real network that no registrar vouches for now: how long ago one did. Of a user: the age of its report, if the next is overdue. */
   readonly ageMs?: number;
   /** Of an element, from 0 to 1. */
   readonly load?: number;

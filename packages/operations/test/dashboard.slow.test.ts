@@ -48,8 +48,15 @@ test('the dashboard shows a network while its registrars come and go', async () 
   element.kill('SIGKILL');
   await expect.poll(() => [component('R1').state, component('e1')], patient).toEqual(['off', {}]);
 
-  leave();
   ping.kill('SIGKILL');
+  const client = () => view()?.components.find(({ kind }) => kind === 'user');
+  await expect.poll(() => client()?.ageMs, patient).toBeGreaterThan(600);
+  await expect.poll(client, patient).toBeUndefined();
+  expect(view()?.notes.map(({ text }) => text)).toContainEqual(
+    expect.stringContaining('has sent no status report'),
+  );
+
+  leave();
   dashboard.kill('SIGTERM');
   expect((await dashboard.end()).code).toBe(ExitCode.ok);
 }, 120_000);

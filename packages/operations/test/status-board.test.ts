@@ -48,6 +48,14 @@ describe('the status board', () => {
     expect(board.size).toBe(0);
   });
 
+  test('gives the age of a report once the next is overdue, and returns it on removal', () => {
+    const board = new StatusBoard();
+    board.add(report(), 's', 500);
+    expect([3_500, 3_501].map((nowMs) => board.overdueAgeMs(report(), nowMs))).toEqual([undefined, 3_001]);
+    expect(board.purge(10_500)).toEqual([]);
+    expect(board.purge(10_501)).toMatchObject([{ report: report(), receivedAtMs: 500 }]);
+  });
+
   test('a flood of invented components is limited', () => {
     const board = new StatusBoard();
     for (let object = 0n; object < 5000n; object++)

@@ -10,7 +10,8 @@ export const roles = [
     kind: 'user',
     label: 'Clients',
     task: 'ask a registrar for a server',
-    ifEmpty: 'Only clients that send status reports appear here: see --status-listen.',
+    ifEmpty:
+      'Only clients that send status reports appear here. The dashboard needs --status-listen, and each client --status-server.',
   },
 ] as const;
 

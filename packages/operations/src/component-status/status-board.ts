@@ -11,6 +11,8 @@ const maxComponents = 4096;
 /** As in RSPLIB, a component disappears after ten of its report intervals without a report, or after 30 s if that is sooner. */
 const forgetAfterIntervals = 10;
 const forgetAfterAtMostMs = 30_000;
+/** A component is overdue after this many of its report intervals, so one lost datagram does not count. */
+const overdueAfterIntervals = 3;
 
 interface Entry {
   readonly report: ComponentStatusReport;
@@ -28,19 +30,30 @@ export class StatusBoard {
 
   /** Shows a report in place of the component's previous one. A final report removes the component. */
   add(report: ComponentStatusReport, source: string, nowMs: number): void {
-    const key = (BigInt(report.sender.group) << 56n) | report.sender.object;
+    const key = keyOf(report.sender);
     if (report.final) this.#entries.delete(key);
     else if (this.#entries.has(key) || this.#entries.size < maxComponents) {
       this.#entries.set(key, { report, source, receivedAtMs: nowMs });
     }
   }
 
-  /** Removes components that no longer report. */
-  purge(nowMs: number): void {
-    for (const [key, { report, receivedAtMs }] of this.#entries) {
+  /** Removes components that no longer report. @returns their last entries */
+  purge(nowMs: number): readonly Entry[] {
+    const removed: Entry[] = [];
+    for (const [key, entry] of this.#entries) {
+      const { report, receivedAtMs } = entry;
       const lifeMs = Math.min(forgetAfterAtMostMs, (report.reportIntervalUs / 1000) * forgetAfterIntervals);
-      if (nowMs - receivedAtMs > lifeMs) this.#entries.delete(key);
+      if (nowMs - receivedAtMs <= lifeMs) continue;
+      this.#entries.delete(key);
+      removed.push(entry);
     }
+    return removed;
+  }
+
+  /** The age of a component's latest report, if the next one is overdue. */
+  overdueAgeMs({ sender, reportIntervalUs }: ComponentStatusReport, nowMs: number): number | undefined {
+    const ageMs = nowMs - (this.#entries.get(keyOf(sender))?.receivedAtMs ?? nowMs);
+    return ageMs > (reportIntervalUs / 1000) * overdueAfterIntervals ? Math.round(ageMs) : undefined;
   }
 
   /** The latest reports of one kind of component. */
@@ -64,6 +77,10 @@ export class StatusBoard {
         printable(report.status),
       ]);
   }
+}
+
+function keyOf({ group, object }: ComponentId): bigint {
+  return (BigInt(group) << 56n) | object;
 }
 
 export const statusColumns = ['component', 'from', 'location', 'load', 'up', 'assocs', 'status'] as const;

@@ -15,8 +15,8 @@ import { oldListOf, serverAgeMs } from './list-age.ts';
 import type { NetworkWatch, WatchedElement, WatchedRegistrar } from './network-watch.ts';
 import { troubleAmong } from './trouble.ts';
 
-/** What the live page shows of a network. Users are known only if they send status reports. */
-export function networkView(watch: NetworkWatch, board: StatusBoard): PoolView {
+/** What the live page shows of a network. Users are known only if they send status reports. @param nowMs by the board's clock */
+export function networkView(watch: NetworkWatch, board: StatusBoard, nowMs: number): PoolView {
   const reports = new Map(
     board.of(ComponentGroup.poolElement).map((report) => [report.sender.object, report]),
   );
@@ -26,7 +26,9 @@ export function networkView(watch: NetworkWatch, board: StatusBoard): PoolView {
     if (isFit(element)) owned.set(element.homeRegistrarId, (owned.get(element.homeRegistrarId) ?? 0) + 1);
     names.set(BigInt(element.elementId), name);
   }
-  const users = board.of(ComponentGroup.poolUser).map((report) => userView(report, names));
+  const users = board
+    .of(ComponentGroup.poolUser)
+    .map((report) => userView(report, names, board.overdueAgeMs(report, nowMs)));
   const working = watch.registrars.filter(({ state }) => state === 'works').length;
   const viewOf = ([name, watched]: readonly [string, WatchedElement]): ComponentView =>
     elementView(name, watched, watch, troubleOf(watched.element), {
@@ -127,6 +129,7 @@ function loadOf(policy: WatchedElement['element']['policy']): number | undefined
 function userView(
   { sender, location, status, associations }: ComponentStatusReport,
   names: ReadonlyMap<bigint, string>,
+  ageMs: number | undefined,
 ): ComponentView {
   const sessions: Record<string, number> = {};
   for (const { receiver } of associations) {
@@ -137,5 +140,6 @@ function userView(
     ...{ name: `U${sender.object.toString(16)}`, kind: 'user', state: 'works', verbs: [], sessions },
     title: printable(location),
     activity: { type: 'status', text: printable(status) },
+    ...(ageMs !== undefined && { ageMs }),
   };
 }

@@ -1,6 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ErrorCode, Network, type NetworkOptions } from '@rserpool/pool';
 import type { PoolView } from '@rserpool/live-page/view';
+import { ageText } from '@rserpool/live-page/wording';
+import { ComponentGroup, printable } from '@rserpool/wire';
 import { StatusBoard } from '../component-status/status-board.ts';
 import { receiveStatus } from '../component-status/status-receiver.ts';
 import type { UdpAddress } from '../component-status/status-reporter.ts';
@@ -35,8 +37,13 @@ export async function openWatch({ connection, statusListen, ...options }: WatchO
   if (receiver !== undefined) log('info', 'listening', { address: receiver.address });
   return {
     view(): PoolView {
-      board.purge(performance.now());
-      return networkView(watch, board);
+      const nowMs = performance.now();
+      for (const { report, receivedAtMs } of board.purge(nowMs)) {
+        if (report.sender.group !== ComponentGroup.poolUser) continue;
+        const text = `has sent no status report for ${ageText(nowMs - receivedAtMs)}, and is no longer shown`;
+        watch.events.add(`Client ${printable(report.location)}`, { type: 'remark', mood: 'bad', text });
+      }
+      return networkView(watch, board, nowMs);
     },
     async firstLook(): Promise<void> {
       while (!watch.isComplete) await sleep(10, undefined, { signal });
