@@ -95,7 +95,14 @@ describeInBrowsers('the dashboard', (open) => {
     await expectCount('main.old').toBe(1);
 
     // A dashboard that has never reached a registrar does not claim that there are no servers.
-    const later = await openDashboard(registrar.enrp, '--timeout', '2s');
+    const later = await openDashboard(
+      registrar.enrp,
+      '--timeout',
+      '2s',
+      '--listen',
+      new URL(page.url()).host,
+    );
+    await expectText(page, status).toMatch(/^This link is no longer valid: .* \d+ s ago\.$/);
     await expectText(later.page, status).toBe('No registrar has listed the servers yet.');
     await expectText(later.page, '.map').toContain('does not answer');
     expect(await totalsOf(later.page)).toEqual({ registrar: '0 of 1' });

@@ -6,7 +6,8 @@ const silenceLimitMs = 3_000;
 
 /** What the page knows of its connection to the command. */
 export interface Contact {
-  readonly connection: 'connecting' | 'open' | 'lost';
+  /** `rejected`: the command answers, but does not accept the link's token. */
+  readonly connection: 'connecting' | 'open' | 'lost' | 'rejected';
   /** Since the latest view arrived; undefined before the first. */
   readonly silentForMs: number | undefined;
 }
@@ -31,6 +32,14 @@ export function freshnessOf(view: PoolView, { connection, silentForMs }: Contact
       isOld: true,
       notice: 'The demo has ended. These are its final figures; its terminal has the details.',
     };
+  if (connection === 'rejected') {
+    const age =
+      silentForMs === undefined ? '' : ` This page shows how things were ${ageText(silentForMs)} ago.`;
+    return {
+      isOld: true,
+      notice: `This link is no longer valid: open the one that the command printed.${age}`,
+    };
+  }
   if (silentForMs === undefined) {
     const notice = connection === 'lost' ? 'The command cannot be reached, trying again …' : 'Connecting …';
     return { isOld: true, notice };

@@ -5,7 +5,7 @@ import { agedView, type Contact, type Freshness, freshnessOf } from './freshness
 import { RemotePictures } from './remote-pictures.ts';
 import type { Source, Traffic } from './source.ts';
 
-/** How soon to connect again where the browser gives up: a proxy has answered in the place of the command. */
+/** How soon to connect again after the views have stopped. */
 const reconnectMs = 2_000;
 /** How often the age of a view is drawn while no other one comes. */
 const ageRedrawMs = 500;
@@ -57,11 +57,13 @@ export class RemotePool implements Source {
   follow(onNews: () => void): () => void {
     this.#onNews = onNews;
     let reconnectTimer = 0;
+    let isStopped = false;
     let events: EventSource;
     const ageTimer = setInterval(() => {
       if (this.freshness.isOld) onNews();
     }, ageRedrawMs);
     const stop = (): void => {
+      isStopped = true;
       clearTimeout(reconnectTimer);
       clearInterval(ageTimer);
       events.close();
@@ -76,10 +78,23 @@ export class RemotePool implements Source {
         onNews();
       };
       events.onerror = () => {
+        events.close();
         this.#connection = 'lost';
         onNews();
-        if (events.readyState === EventSource.CLOSED) reconnectTimer = setTimeout(connect, reconnectMs);
+        reconnectLater();
       };
+    };
+    const reconnectLater = (): void => {
+      reconnectTimer = setTimeout(() => void reconnect(), reconnectMs);
+    };
+    // It asks with fetch first, because an EventSource does not tell why it fails.
+    const reconnect = async (): Promise<void> => {
+      const response = await fetch(`.${this.#query}`, { method: 'HEAD' }).catch(() => undefined);
+      if (isStopped) return;
+      this.#connection = response?.status === 403 ? 'rejected' : 'lost';
+      onNews();
+      if (response === undefined || this.#connection === 'rejected') reconnectLater();
+      else connect();
     };
     connect();
     return stop;
