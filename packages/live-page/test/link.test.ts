@@ -16,11 +16,22 @@ test('a link holds the moment', () => {
   expect(hash).toBe('seed=3&at=12.5&do=kill-A-3.25,start-A-9');
   expect(linkFromHash(`#${hash}`)).toEqual({ moment, ignored: [] });
   expect(linkFromHash('')).toEqual({ moment: beginning, ignored: [] });
-  expect(linkFromHash('#at=1e99').moment.timeMs).toBe(longestMs);
+  expect(linkFromHash('#at=3600').moment.timeMs).toBe(longestMs);
 });
 
 test.each([
-  ...['seed=1.5', 'seed=x', 'seed=-1', 'seed=1e99', 'seed=Infinity', 'at=-1', 'at=x'],
+  ...[
+    'seed=1.5',
+    'seed=x',
+    'seed=-1',
+    'seed=1e99',
+    'seed=Infinity',
+    'at=-1',
+    'at=x',
+    'at=99999999',
+    'garbage',
+    'sead=2',
+  ],
   ...[
     'do=eat-A-1',
     'do=kill-Z-1',

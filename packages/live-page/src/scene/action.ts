@@ -31,10 +31,12 @@ export interface Link {
   readonly ignored: readonly string[];
 }
 
-/** Reads what {@link momentToHash} writes. A time beyond the longest scene is shortened. */
+/** Reads what {@link momentToHash} writes. */
 export function linkFromHash(hash: string): Link {
   const values = new URLSearchParams(hash.replace(/^#/, ''));
-  const ignored: string[] = [];
+  const ignored = [...values]
+    .filter(([name]) => !['seed', 'at', 'do'].includes(name))
+    .map(([name, text]) => (text === '' ? name : `${name}=${text}`));
   const read = <Value>(
     name: string,
     text: string,
@@ -51,7 +53,7 @@ export function linkFromHash(hash: string): Link {
     .filter((text) => text !== '')
     .flatMap((text) => read('do', text, parseAction) ?? [])
     .sort((left, right) => left.atMs - right.atMs);
-  return { moment: { seed, timeMs: Math.min(timeMs, longestMs), actions }, ignored };
+  return { moment: { seed, timeMs, actions }, ignored };
 }
 
 function parseSeed(text: string): number | undefined {
@@ -61,7 +63,7 @@ function parseSeed(text: string): number | undefined {
 
 function parseTimeMs(seconds: string): number | undefined {
   const timeMs = Math.round(Number(seconds) * 1_000);
-  return timeMs >= 0 ? timeMs : undefined;
+  return timeMs >= 0 && timeMs <= longestMs ? timeMs : undefined;
 }
 
 function parseAction(text: string): Action | undefined {
@@ -69,6 +71,6 @@ function parseAction(text: string): Action | undefined {
   const verb = verbs.find((other) => other === verbText);
   const who = [...registrarNames, ...elementNames, ...userNames].find((other) => other === name);
   const atMs = parseTimeMs(seconds);
-  if (verb === undefined || who === undefined || atMs === undefined || atMs > longestMs) return undefined;
+  if (verb === undefined || who === undefined || atMs === undefined) return undefined;
   return { atMs, verb, who };
 }
