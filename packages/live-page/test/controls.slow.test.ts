@@ -131,6 +131,17 @@ describeInBrowsers('the live page', (open) => {
     await expectText(page, '.rail .play').toContain('Pause');
   });
 
+  test('the buttons keep their place for a registrar, and a double click on Drain selects no text', async () => {
+    const page = await open(`${address}#seed=1&at=3`);
+    await expectTime(page, '3.0 s');
+    const place = await button(page, /^Kill k$/).boundingBox();
+    await button(page, /^Drain/).dblclick();
+    expect(await page.evaluate('getSelection().toString()')).toBe('');
+    await page.locator('[name=R1]').click();
+    await expectText(page, '.selected strong').toBe('Registrar R1');
+    expect((await button(page, /^Kill k$/).boundingBox())?.x).toBe(place?.x);
+  });
+
   test('on a phone, the pictures and the slider share the screen', async () => {
     const page = await open(`${address}#seed=1&at=3`, phone);
     await expectTime(page, '3.0 s');
