@@ -32,7 +32,8 @@ export type PoolEvent =
   | { readonly type: 'last-server' }
   | { readonly type: 'state'; readonly state: string; readonly reason?: string }
   // Of a registrar
-  | { readonly type: 'silent' | 'answers' }
+  | { readonly type: 'silent' }
+  | { readonly type: 'answers'; readonly isFirstTime: boolean }
   | { readonly type: 'peer-down'; readonly peer: string }
   | { readonly type: 'takeover'; readonly from: string; readonly elements: number }
   // Of a user. Parts of a picture count from 1.

@@ -106,7 +106,7 @@ export function predicateOf(event: Exclude<PoolEvent, { type: OwnSentence }>): s
     case 'silent':
       return 'does not answer';
     case 'answers':
-      return 'answers again';
+      return event.isFirstTime ? 'answers for the first time' : 'answers again';
     case 'peer-down':
       return `lost contact with ${event.peer}`;
     case 'takeover':

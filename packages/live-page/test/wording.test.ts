@@ -98,7 +98,16 @@ const events: Record<
     ],
   ],
   silent: [['R12', {}, 'bad', 'Registrar R12 does not answer', 'does not answer']],
-  answers: [['R1', {}, 'good', 'Registrar R1 answers again', 'answers again']],
+  answers: [
+    ['R1', { isFirstTime: false }, 'good', 'Registrar R1 answers again', 'answers again'],
+    [
+      'R1',
+      { isFirstTime: true },
+      'good',
+      'Registrar R1 answers for the first time',
+      'answers for the first time',
+    ],
+  ],
   'peer-down': [['R2', { peer: 'R1' }, 'bad', 'Registrar R2 lost contact with R1', 'lost registrar R1']],
   takeover: [
     [

@@ -107,5 +107,7 @@ describeInBrowsers('the dashboard', (open) => {
     await expectText(later.page, '.map').toContain('does not answer');
     expect(await totalsOf(later.page)).toEqual({ registrar: '0 of 1' });
     expect(await later.page.locator('.map').textContent()).toContain('The servers are not known.');
+    await startRegistrar('--enrp', registrar.enrp);
+    await expectText(later.page, '.notes').toContain('Registrar R1 answers for the first time');
   });
 });

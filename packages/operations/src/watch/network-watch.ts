@@ -155,7 +155,8 @@ export class NetworkWatch {
   }
 
   #heard(registrar: WatchedRegistrar, id: number): void {
-    if (registrar.state === 'off') this.events.add(registrar.name, { type: 'answers' });
+    if (registrar.state === 'off')
+      this.events.add(registrar.name, { type: 'answers', isFirstTime: registrar.id === undefined });
     registrar.id = id;
     registrar.state = 'works';
     registrar.heardAtMs = this.nowMs;
