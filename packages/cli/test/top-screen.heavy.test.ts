@@ -55,7 +55,7 @@ test('totals, registrars and events have the words of the dashboard', () => {
 test('top says how old its servers are while no registrar lists them', () => {
   const view: PoolView = { nowMs: 0, components: servers, notes: [], totals: [], oldList: { ageMs: 15_000 } };
   expect(topScreen(view, { columns: 80, rows: 24 })[0]).toBe(
-    'No registrar lists the servers now. They are shown as they were 15 s ago.',
+    'No registrar answers with a list. Servers are shown as they were 15 s ago.',
   );
 });
 

@@ -119,8 +119,7 @@ async function playStory(
   const { record } = state();
   const killElementOf = (user: string): void => {
     const elementId = record.user(user).pingedElementId;
-    if (elementId !== undefined)
-      doDeed(state(), { verb: 'kill', who: nameOf(elementId) }, { why: `while it serves ${user}` });
+    if (elementId !== undefined) doDeed(state(), { verb: 'kill', who: nameOf(elementId) }, { served: user });
   };
   const killBusiestRegistrar = (): void => {
     const owned = (name: string): readonly string[] => record.homes.elementsOf(idOf(name)).map(nameOf);

@@ -11,6 +11,8 @@ export interface Cause {
   readonly why?: string | undefined;
   /** Instead, for a registrar: the servers that depend on it. */
   readonly watched?: readonly string[];
+  /** Instead, for a server: the client that depends on it. */
+  readonly served?: string;
 }
 
 /**

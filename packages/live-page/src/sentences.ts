@@ -1,5 +1,5 @@
 // The log for people: on the live page, in the demo, on the dashboard and in `top`. view-json.ts has the texts for programs.
-import type { PoolEvent, RemovalReason } from './events.ts';
+import type { Cause, PoolEvent, RemovalReason } from './events.ts';
 import type { Deed, Note, Verb } from './view.ts';
 import { counted, optional } from './wording.ts';
 
@@ -18,7 +18,7 @@ const deeds: Readonly<Record<Verb, string>> = {
   unplug: 'was unplugged from the network',
   hang: 'hangs',
   wake: 'works again',
-  drain: 'was drained, and leaves in order',
+  drain: 'was drained, and shuts down gracefully',
 };
 
 const removalReasons: Readonly<Record<RemovalReason, string>> = {
@@ -123,11 +123,14 @@ export function predicateOf(event: Exclude<PoolEvent, { type: OwnSentence }>): s
       return `${linkChanges[event.change]} ${event.hosts.join(', ')}`;
     case 'remark':
       return event.text;
-    default: {
-      const cause = event.watched ? `while it watches ${list.format(event.watched)}` : event.why;
-      return deeds[event.type] + optional(' as process ', event.pid) + optional(' ', cause);
-    }
+    default:
+      return deeds[event.type] + optional(' as process ', event.pid) + optional(' ', causeClause(event));
   }
+}
+
+function causeClause({ why, watched, served }: Cause): string | undefined {
+  if (served !== undefined) return `while serving ${served}`;
+  return watched === undefined ? why : `while watching ${list.format(watched)}`;
 }
 
 /** What a visitor has done in one go: `Server A was killed`, or `A and R1 were started; B was brought back`. */

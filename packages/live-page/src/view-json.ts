@@ -92,6 +92,7 @@ export function eventText(event: PoolEvent): string {
 }
 
 /** Why the demo has done something to a component. */
-export function causeText({ why, watched }: Cause): string | undefined {
+export function causeText({ why, watched, served }: Cause): string | undefined {
+  if (served !== undefined) return `while it serves ${served}`;
   return watched === undefined ? why : `the home of ${watched.join(', ')}`;
 }

@@ -123,7 +123,7 @@ export function ageText(ageMs: number): string {
 export function oldListText({ oldList }: PoolView): string | undefined {
   if (oldList === undefined) return undefined;
   if (oldList === 'never') return 'No registrar has listed the servers yet.';
-  return `No registrar lists the servers now. They are shown as they were ${ageText(oldList.ageMs)} ago.`;
+  return `No registrar answers with a list. Servers are shown as they were ${ageText(oldList.ageMs)} ago.`;
 }
 
 /** `1 session`, `2 sessions`. */

@@ -29,7 +29,7 @@ test.each<
     'open',
     0,
     false,
-    'No registrar lists the servers now. They are shown as they were 15 s ago.',
+    'No registrar answers with a list. Servers are shown as they were 15 s ago.',
   ],
   [{ oldList: 'never' }, 'open', 0, false, 'No registrar has listed the servers yet.'],
   [{ phase: 'starting' }, 'open', 0, false, 'The demo is starting its processes …'],

@@ -20,23 +20,23 @@ const events: Record<
     ['A', {}, 'bad', 'Server A was killed (SIGKILL)', 'killed (SIGKILL)'],
     [
       'A',
-      { why: 'while it serves Anna' },
+      { served: 'Anna' },
       'bad',
-      'Server A was killed (SIGKILL) while it serves Anna',
+      'Server A was killed (SIGKILL) while serving Anna',
       'killed (SIGKILL), while it serves Anna',
     ],
     [
       'R1',
       { watched: ['A', 'B'] },
       'bad',
-      'Registrar R1 was killed (SIGKILL) while it watches A and B',
+      'Registrar R1 was killed (SIGKILL) while watching A and B',
       'killed (SIGKILL), the home of A, B',
     ],
   ],
   unplug: [['A', {}, 'bad', 'Server A was unplugged from the network', 'lost its network']],
   hang: [['A', {}, 'bad', 'Server A hangs', 'hangs']],
   wake: [['A', {}, 'good', 'Server A works again', 'works again']],
-  drain: [['A', {}, 'plain', 'Server A was drained, and leaves in order', 'leaves (SIGTERM)']],
+  drain: [['A', {}, 'plain', 'Server A was drained, and shuts down gracefully', 'leaves (SIGTERM)']],
   exit: [
     ['A', { exitCode: null }, 'bad', 'Server A was killed by somebody else', 'was killed by somebody else'],
     [

@@ -62,7 +62,7 @@ describeInBrowsers('the dashboard', (open) => {
     for (const registrar of registrars) registrar.process.kill('SIGSTOP');
     await expect.poll(() => totalsOf(page), patient).toMatchObject({ registrars: '0 of 3' });
     await expectText(page, status).toMatch(
-      /^No registrar lists the servers now\. .* as they were \d+ s ago\.$/,
+      /^No registrar answers with a list\. .* as they were \d+ s ago\.$/,
     );
     await expectCount('.server:not(.old)').toBe(0);
     await page.setViewportSize(phone);
@@ -87,7 +87,7 @@ describeInBrowsers('the dashboard', (open) => {
       expect.arrayContaining(['pool', 'server']),
     );
     const notice = await page.locator(status).textContent();
-    expect(notice).toMatch(/^No registrar lists the servers now\./);
+    expect(notice).toMatch(/^No registrar answers with a list\./);
     await expectText(page, status).not.toBe(notice); // the age grows
 
     dashboard.kill('SIGTERM');

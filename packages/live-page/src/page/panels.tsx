@@ -112,7 +112,8 @@ export function Notes({ notes, beganAtMs, lastAction, explainsPauses }: NotesPro
       {explainsPauses && (
         <p class="legend">
           A pause lasts from one server's last answer to the next server's first. It includes the painting,
-          which is slow on purpose.
+          which is slow on purpose. A picture's points (pixels) are lost if its client is killed before they
+          arrive.
         </p>
       )}
     </section>
