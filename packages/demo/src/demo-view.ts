@@ -43,10 +43,16 @@ export function demoView(state: DemoState, previous: PoolView | undefined): Pool
 }
 
 function pictureOf(user: string, record: DemoRecord, previous?: PoolView): PictureView | undefined {
-  const { pictureNumber: number, parts } = record.user(user);
+  const { pictureNumber: number, parts, restingSinceMs } = record.user(user);
   if (number === 0) return undefined;
   const known = previous?.pictures?.find((picture) => picture.user === user && picture.number === number);
-  return { user, number, partCount: parts.length, newParts: parts.slice(known?.partCount) };
+  return {
+    user,
+    number,
+    hasEnded: restingSinceMs !== undefined,
+    partCount: parts.length,
+    newParts: parts.slice(known?.partCount),
+  };
 }
 
 type Doing = Pick<ComponentView, 'activity' | 'load' | 'isMidTile' | 'home' | 'sessions'>;

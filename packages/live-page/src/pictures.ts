@@ -51,11 +51,19 @@ const places = [
 export interface Picture {
   /** Counts the pictures of its user from 1. */
   readonly number: number;
+  /** Its user waits no longer. A server ends each tile with a message of its own, some time after the last points. */
+  readonly hasEnded: boolean;
   readonly tiles: readonly {
     readonly picture: FractalPicture;
     /** Messages with points that have arrived. */
     readonly parts: number;
   }[];
+}
+
+/** How far a picture is. It stays below 100 until the log and the totals count it as complete. */
+export function progressPercent({ tiles, hasEnded }: Picture): number {
+  const arrived = tiles.reduce((sum, { picture }) => sum + tileWidth * tileHeight - picture.missingPoints, 0);
+  return Math.min(percentOf(picturePoints - arrived), hasEnded ? 100 : 99);
 }
 
 /** What a user asks for: the tiles of one of its pictures, row by row. */

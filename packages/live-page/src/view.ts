@@ -74,6 +74,8 @@ export interface PictureView {
   readonly user: string;
   /** Counts the pictures of this user from 1. */
   readonly number: number;
+  /** Its user waits no longer. */
+  readonly hasEnded: boolean;
   /** Parts that have arrived so far. */
   readonly partCount: number;
   /** Those of them that this browser has not got with an earlier view. */

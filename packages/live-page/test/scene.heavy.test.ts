@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { progressPercent } from '../src/pictures.ts';
 import { linkFromHash } from '../src/scene/action.ts';
 import type { Action } from '../src/scene/action.ts';
 import { viewOf } from '../src/scene/scene-view.ts';
@@ -187,3 +188,10 @@ test.each(['kill', 'unplug', 'hang'])(
       ).toEqual([expect.stringMatching(`watched by ${boxOf(scene, name)?.home}, \\d+ ms after R1 stopped$`)]);
   },
 );
+
+test('a picture shows 100 % from the moment at which it counts as complete', () => {
+  const scene = sceneAt('at=0');
+  const picture = scene.pictures.get('Anna') ?? expect.fail('no picture');
+  while (progressPercent(picture) < 100 && scene.totals.pictures === 0) scene.advanceTo(scene.nowMs + 5);
+  expect([progressPercent(picture), scene.totals.pictures]).toEqual([100, 1]);
+});

@@ -1,13 +1,13 @@
 import type { FractalPicture } from '@rserpool/services/fractal';
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { columns, percentOf, picturePoints, rows, tileHeight, tileWidth } from '../pictures.ts';
+import { columns, progressPercent, rows, tileHeight, tileWidth } from '../pictures.ts';
 import type { Picture } from '../pictures.ts';
 import { nameOfElement, userNames } from '../scene/cast.ts';
 import { channelsOf, colourOf } from './colours.ts';
 
 /** Keeps the place of the second user, which begins later. */
-const notBegun: Picture = { number: 1, tiles: [] };
+const notBegun: Picture = { number: 1, tiles: [], hasEnded: false };
 
 /** What the users get: the colour says which element computed a point, and a white line where another one continued. */
 export function Pictures({ pictures }: { readonly pictures: ReadonlyMap<string, Picture> }): JSX.Element {
@@ -49,10 +49,6 @@ function UserPicture({ user, picture }: { readonly user: string; readonly pictur
       );
     }
   });
-  const arrived = picture.tiles.reduce(
-    (sum, tile) => sum + tileWidth * tileHeight - tile.picture.missingPoints,
-    0,
-  );
   return (
     <figure>
       <canvas
@@ -66,7 +62,7 @@ function UserPicture({ user, picture }: { readonly user: string; readonly pictur
         <strong>
           {user}'s picture {picture.number}
         </strong>
-        <span>{percentOf(picturePoints - arrived)} %</span>
+        <span>{progressPercent(picture)} %</span>
       </figcaption>
     </figure>
   );

@@ -8,6 +8,7 @@ const keptFlows = 100;
 
 interface GrowingPicture {
   readonly number: number;
+  readonly hasEnded: boolean;
   readonly tiles: { readonly picture: FractalPicture; parts: number }[];
 }
 
@@ -25,13 +26,15 @@ export class RemotePictures implements Traffic {
     return this.#flows.filter(({ atMs }) => atMs >= timeMs);
   }
 
-  add({ user, number, newParts }: PictureView): void {
-    if (this.pictures.get(user)?.number !== number) {
-      const tiles = tilesOf(user, number).map((tile) => ({ picture: new FractalPicture(tile), parts: 0 }));
-      this.pictures.set(user, { number, tiles });
-    }
+  add({ user, number, hasEnded, newParts }: PictureView): void {
+    const known = this.pictures.get(user);
+    const tiles =
+      known?.number === number
+        ? known.tiles
+        : tilesOf(user, number).map((tile) => ({ picture: new FractalPicture(tile), parts: 0 }));
+    this.pictures.set(user, { number, hasEnded, tiles });
     for (const { tile: index, elementId, startX, startY, points } of newParts) {
-      const tile = this.pictures.get(user)?.tiles[index];
+      const tile = tiles[index];
       if (tile === undefined) continue;
       tile.picture.add({ type: 'data', startX, startY, points: Uint32Array.from(points) }, elementId);
       tile.parts++;

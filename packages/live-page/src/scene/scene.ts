@@ -27,6 +27,7 @@ interface TiledPicture {
   readonly number: number;
   readonly tiles: Tile[];
   completeTiles: number;
+  hasEnded: boolean;
 }
 
 /** Registrars and elements start before the scene begins. */
@@ -216,7 +217,7 @@ export class Scene {
     const user = this.process(name);
     if (user?.kind !== 'user') return;
     const number = (this.pictures.get(name)?.number ?? 0) + 1;
-    const picture: TiledPicture = { number, tiles: [], completeTiles: 0 };
+    const picture: TiledPicture = { number, tiles: [], completeTiles: 0, hasEnded: false };
     this.pictures.set(name, picture);
     for (const [index, parameters] of tilesOf(name, number).entries())
       picture.tiles.push(
@@ -235,6 +236,7 @@ export class Scene {
           },
           onComplete: () => {
             if (++picture.completeTiles < picture.tiles.length) return;
+            picture.hasEnded = true;
             const missing = missingPointsOf(picture.tiles);
             if (missing === 0) this.totals.pictures++;
             this.totals.missingPoints += missing;
