@@ -111,9 +111,8 @@ export function Notes({ notes, beganAtMs, lastAction, explainsPauses }: NotesPro
       </ol>
       {explainsPauses && (
         <p class="legend">
-          A pause lasts from one server's last answer to the next server's first. It includes the painting,
-          which is slow on purpose. A picture's points (pixels) are lost if its client is killed before they
-          arrive.
+          A pause lasts from one server's last answer to the next one's first. It includes the painting, which
+          is slow on purpose. A point is a pixel.
         </p>
       )}
     </section>
