@@ -108,7 +108,7 @@ beforeAll(async () => {
 }, 300_000);
 
 describe.each([
-  ['tarball', join(root, 'dist/npm/rserpool-0.8.0.tgz')],
+  ['tarball', join(root, 'dist/npm/rserpool-1.0.0.tgz')],
   ['git', `git+${pathToFileURL(root).href}`],
 ])('installed from %s', (name, source) => {
   const project = join(folder, name);

@@ -65,7 +65,7 @@ beforeAll(() => {
   writeFileSync(join(project, 'package.json'), '{}');
   const packed = run('npm', ['pack', join(root, 'dist/npm/rserpool')]);
   expect(packed.code, packed.output).toBe(0);
-  const installed = run('npm', ['install', '--offline', './rserpool-0.8.0.tgz']);
+  const installed = run('npm', ['install', '--offline', './rserpool-1.0.0.tgz']);
   expect(installed.code, installed.output).toBe(0);
 });
 
@@ -259,7 +259,7 @@ function compile(source: string, options: readonly string[]): ReturnType<typeof 
 }
 
 test('the command finds its parts', () => {
-  expect(run('npx', ['--no-install', 'rserpool', '--version']).output).toContain('rserpool 0.8.0 (');
+  expect(run('npx', ['--no-install', 'rserpool', '--version']).output).toContain('rserpool 1.0.0 (');
   expect(run('npx', ['rserpool', 'wireshark', '--folder', 'shark']).code).toBe(0);
   expect(readdirSync(join(project, 'shark/plugins'))).toEqual(['rserpool.lua']);
 });

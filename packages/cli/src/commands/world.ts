@@ -20,7 +20,7 @@ export const worldCommand = defineCommand({
   name: 'world',
   summary: 'run a scenario file as a deterministic simulation, and check its expectations',
   arguments: [
-    { name: '<file>', description: 'scenario file (docs/reference/scenario-files.md); - for standard input' },
+    { name: '<file>', description: 'scenario file (docs/rserpool/simulator.md); - for standard input' },
   ],
   settings: {
     seed: integer('<n>', 'random seed (default: the one in the file)', { min: 0 }),

@@ -5,7 +5,7 @@ import { wrongArgument } from './check-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 
 /** Bundlers do not take package.json along, so a test compares the two. */
-const libraryVersion = '0.8.0';
+const libraryVersion = '1.0.0';
 
 /** @returns a copy @throws RSerPoolError invalid-argument */
 export function checkLabels(value: unknown, what: string): Labels {
