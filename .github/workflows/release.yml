@@ -48,8 +48,9 @@ jobs:
     steps:
       - run: echo '::warning title=The cluster was skipped::This run does not check deploy/. Run ".ci/long --part=cluster" on a host with cgroup v1.'
 
-  # Only this job can publish, and it runs no code of the repository or its dependencies.
-  publish:
+  # Only this job has access to npm, and it runs no code of the repository or its dependencies.
+  # A staged package stays private until a maintainer approves it with a second factor.
+  stage:
     needs: [audit, ci]
     strategy:
       max-parallel: 1
@@ -68,11 +69,13 @@ jobs:
         with:
           node-version: 26
           package-manager-cache: false
-      - name: Publish with provenance
+      - name: Stage with provenance
         env:
           PACKAGE: ${{ matrix.package }}
           NPM_TOKEN: ${{ secrets.NPM_TOKEN }} # needed only until the package has a trusted publisher
         run: |
           registry=$(npm config get registry)
           if [ -n "$NPM_TOKEN" ]; then npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"; fi
-          npm publish "./$PACKAGE-${GITHUB_REF_NAME#v}.tgz" --provenance --access public
+          if [[ $GITHUB_REF_NAME == *-* ]]; then dist_tag=next; else dist_tag=latest; fi
+          npm stage publish "./$PACKAGE-${GITHUB_REF_NAME#v}.tgz" --provenance --access public --tag "$dist_tag"
+          echo "::notice title=$PACKAGE awaits approval::Find it with 'npm stage list', and publish it with 'npm stage approve ID'."

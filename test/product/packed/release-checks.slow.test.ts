@@ -1,12 +1,13 @@
 // The scripts that stand between a tag and its publication.
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
@@ -65,4 +66,32 @@ test.each([
   });
   expect(result.output).toContain(output);
   expect(result.code).toBe(code);
+});
+
+test.each([
+  ['1.2.3', 'latest'],
+  ['1.2.3-rc.1', 'next'],
+])("the workflow's last step stages version %s with the tag %s", async (version, distTag) => {
+  const workflow = readFileSync(join(root, '.github/workflows/release.yml'), 'utf8');
+  const script = workflow.slice(workflow.lastIndexOf('run: |') + 'run: |'.length);
+  const emptyRegistry = createServer((_request, response) => response.writeHead(404).end('{}'));
+  onTestFinished(() => void emptyRegistry.close());
+  await once(emptyRegistry.listen(0, '127.0.0.1'), 'listening');
+  const cwd = newFolder();
+  writeFileSync(join(cwd, 'package.json'), JSON.stringify({ name: 'sample', version }));
+  const env = {
+    PATH: process.env['PATH'],
+    HOME: cwd,
+    PACKAGE: 'sample',
+    GITHUB_REF_NAME: `v${version}`,
+    npm_config_registry: `http://127.0.0.1:${(emptyRegistry.address() as AddressInfo).port}`,
+    npm_config_noproxy: '127.0.0.1',
+    npm_config_update_notifier: 'false',
+  };
+  const run = promisify(execFile);
+  await run('npm', ['pack'], { cwd, env });
+
+  // Provenance needs GitHub's identity, so only a dry run works elsewhere.
+  const { stderr } = await run('bash', ['-ec', script], { cwd, env: { ...env, npm_config_dry_run: 'true' } });
+  expect(stderr).toMatch(new RegExp(`Staging to \\S+ with tag ${distTag} and public access`));
 });
