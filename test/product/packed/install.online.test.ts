@@ -1,9 +1,9 @@
-// Follows the guide with both ways of installing, each in an empty project. It needs npm's registry, and installs the last commit and the tarball of `npm run pack`.
+// Follows the guide with both ways of installing and two versions of npm, each in an empty project. It needs npm's registry, and installs the last commit and the tarball of `npm run pack`.
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { transformSync } from 'esbuild';
@@ -56,11 +56,19 @@ async function run(cwd: string, program: string, ...args: string[]): Promise<str
   return stdout + stderr;
 }
 
+const latestNpmFolder = join(folder, 'latest-npm');
+const pathWith = {
+  "Node's npm": process.env['PATH'],
+  'the latest npm': [join(latestNpmFolder, 'node_modules/.bin'), process.env['PATH']].join(delimiter),
+};
+
 /** Saves the guide's files, and runs its commands as printed, with `source` in place of the tarball. */
-async function setUp(cwd: string, source: string): Promise<void> {
+async function setUp(cwd: string, source: string, npm: keyof typeof pathWith): Promise<void> {
+  const env = { ...process.env, PATH: pathWith[npm] };
   for (const { language, code, file } of blocksOf(guideParts().setup)) {
     if (file !== undefined) writeFileSync(join(cwd, file), code);
-    else if (language === 'sh') await run(cwd, 'bash', '-ec', code.replace(/CLONE\S+/, source));
+    else if (language === 'sh')
+      await promisify(execFile)('bash', ['-ec', code.replace(/CLONE\S+/, source)], { cwd, env });
   }
 }
 
@@ -105,17 +113,28 @@ function expectFailover(lines: readonly string[]): void {
 beforeAll(async () => {
   writeFileSync(join(folder, 'package.json'), '{}');
   await run(folder, 'npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', 'jest@30.5.2');
+  await run(folder, 'npm', 'install', '--prefix', latestNpmFolder, '--no-audit', '--no-fund', 'npm@latest');
 }, 300_000);
 
+const installCommand = /npm install CLONE\/(\S+\.tgz)/;
+const tarball = join(root, installCommand.exec(readPage('README.md'))?.[1] ?? '');
+const gitSetting = /`(allow-git=\w+)`/.exec(guideParts().setup)?.[1];
+
+test('the README and the guide install the same tarball', () => {
+  expect(join(root, installCommand.exec(guideParts().setup)?.[1] ?? 'none')).toBe(tarball);
+});
+
 describe.each([
-  ['tarball', join(root, 'dist/npm/rserpool-1.0.0.tgz')],
-  ['git', `git+${pathToFileURL(root).href}`],
-])('installed from %s', (name, source) => {
-  const project = join(folder, name);
+  ['the tarball', "Node's npm", tarball, ''],
+  ['the tarball', 'the latest npm', tarball, ''],
+  ['git', 'the latest npm', `git+${pathToFileURL(root).href}`, `${gitSetting}\n`],
+] as const)('installed from %s with %s', (name, npm, source, npmrc) => {
+  const project = join(folder, `${name} ${npm}`.replaceAll(/\W/g, '-'));
   const commonJs = join(project, 'commonjs');
   beforeAll(async () => {
     mkdirSync(project);
-    await setUp(project, source);
+    writeFileSync(join(project, '.npmrc'), npmrc);
+    await setUp(project, source, npm);
     mkdirSync(commonJs);
     for (const [file, text] of Object.entries(commonJsFiles)) writeFileSync(join(commonJs, file), text);
   }, 1_200_000); // only ends a hang: an install from git builds the package, while the slow tests use most of the CPU
