@@ -69,11 +69,11 @@ const manualPages = files.filter((path) =>
   /^((packages\/[^/]+\/|examples\/.*)?README|SECURITY|docs\/.*)\.md$/.test(path),
 );
 
-test('the manual names no removed entry point or option', () => {
+test('only the page on upgrades names a removed entry point or option', () => {
   const removed =
     /rserpool\/(handler|browser|testing)\b|\b(strictHooks|moveAfterEachCall|callerHeaders|call\.checkpoint)\b|`(strict|unwind)(: true)?`/;
   expect(manualPages.length).toBeGreaterThan(40);
-  expect(manualPages.filter((page) => removed.test(read(page)))).toEqual([]);
+  expect(manualPages.filter((page) => removed.test(read(page)))).toEqual(['docs/operations/upgrading.md']);
 });
 
 test('only the pages on upgrades and stored formats speak of releases before 0.8.0', () => {
