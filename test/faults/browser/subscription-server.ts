@@ -24,7 +24,7 @@ sales.on('newListener', (event) => {
   if (event === 'sale') console.log(`subscriber ${sales.listenerCount('sale') + 1}`);
 });
 
-const handlers = ['rpc/calls.md', 'reference/calls.md'].flatMap((page) => examples(page, 'Subscriptions'));
+const handlers = examples('rpc/streams.md', 'Subscriptions');
 const shop = evaluate(`{ ${handlers.join()} }`, { liveStream, on, sales, log, setTimeout }) as object;
 await serve('shop', shop, {
   methods: ['onSale', 'salesFrom'],

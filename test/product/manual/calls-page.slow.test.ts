@@ -1,4 +1,4 @@
-// Runs the examples of docs/rpc/calls.md, middleware.md and testing.md as they are printed.
+// Runs the examples of docs/rpc/calls.md, streams.md, middleware.md and testing.md as they are printed.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { transformSync } from 'esbuild';
 import type { Call, ConnectOptions } from 'rserpool/rpc';
@@ -43,7 +43,7 @@ test('an application error reaches the caller unchanged', async () => {
 });
 
 test('the reader of a stream gets each item once across a failover', async () => {
-  const [handler] = examples('rpc/calls.md', 'Streams');
+  const [handler] = examples('rpc/streams.md', 'Streams, subscriptions and uploads');
   const service = evaluate(`{ ${handler} }`) as { countTo(last: number): AsyncIterable<number> };
   await using counter = await testPool(service, { ...options, methods: ['countTo'] });
   const read: number[] = [];

@@ -29,7 +29,7 @@ const guide = guideParts();
 const otherPages = [
   'docs/operations/first-deployment.md',
   'docs/operations/security.md',
-  'docs/reference/calls.md',
+  'docs/rpc/streams.md',
   'packages/rserpool/README.md',
 ];
 const pages = [

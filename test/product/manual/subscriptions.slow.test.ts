@@ -22,7 +22,7 @@ function printedShop(page: string, heading: string, sales: EventEmitter): Shop {
 
 async function subscribe() {
   const sales = new EventEmitter();
-  const shop = printedShop('rpc/calls.md', 'Subscriptions', sales);
+  const shop = printedShop('rpc/streams.md', 'Subscriptions', sales);
   const pool = await testPool(shop, { methods: ['onSale'], log: silent });
   onTestFinished(() => pool[Symbol.asyncDispose]());
   const stream = pool.onSale()[Symbol.asyncIterator]();
@@ -69,7 +69,7 @@ test('a reader that keeps up gets every burst, and leaves no listener behind', a
 
 test('after SIGTERM, a handler finishes its call and exits, and its subscription continues at the next instance', async () => {
   const routeWith = (sales: EventEmitter) => {
-    const shop = printedShop('rpc/calls.md', 'Subscriptions', sales);
+    const shop = printedShop('rpc/streams.md', 'Subscriptions', sales);
     const nextReceipt = async (): Promise<string> => String((await once(sales, 'receipt'))[0]);
     return handler(
       { ...shop, nextReceipt },

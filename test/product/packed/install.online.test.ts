@@ -153,7 +153,7 @@ describe.each([
   });
 
   test('the resumable stream copies a file', async () => {
-    for (const { code, file } of blocksOf(readPage('docs/reference/calls.md')))
+    for (const { code, file } of blocksOf(readPage('docs/rpc/streams.md')))
       if (file !== undefined) writeFileSync(join(project, file), code);
     const bytes = randomBytes(1_000_000);
     mkdirSync(join(project, 'shared'));
