@@ -1,4 +1,4 @@
-// Every entry point of docs/reference/async-context.md, with twenty concurrent users, queueing and a failover.
+// Every callback whose async context docs/rpc/middleware.md states, with twenty concurrent users, queueing and a failover.
 import { once } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
