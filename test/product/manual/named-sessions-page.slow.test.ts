@@ -162,7 +162,7 @@ test.skipIf(lacks(missingPostgres()))(
   'a deleted session leaves the entry that the manual describes',
   async () => {
     const { db, store } = await postgresStore();
-    const Chat = await run<new () => { forget(): void }>('Deleting', { deleteSession }, 'Chat');
+    const Chat = await run<new () => { forget(): void }>('Deleting a session', { deleteSession }, 'Chat');
     await using chats = await testPool(Chat, { methods: ['forget'], store, log: silent });
     await chats.session({ id: 'c' }).forget();
     const [, start = ''] = /Its value begins with `(.*?)`/.exec(readPage(`docs/${page}`)) ?? [];
