@@ -1,4 +1,4 @@
-// Checks what docs/operations/production.md says about RPC servers and their clients, with the default timeouts.
+// Checks what docs/operations/production.md and draining.md say about RPC servers and their clients, with the default timeouts.
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { until } from '@rserpool/testkit/until';

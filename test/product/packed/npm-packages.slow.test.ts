@@ -196,7 +196,7 @@ test("a page compiles against 'rserpool/rpc/browser' without Node's types", () =
 });
 
 test('the manual lists and drains servers from a program, with import and with require', () => {
-  const manual = readFileSync(join(root, 'docs/reference/configuration.md'), 'utf8');
+  const manual = readFileSync(join(root, 'docs/operations/draining.md'), 'utf8');
   const [, imports = '', steps = ''] =
     /```js\n(import .*operations';).*\n\nconst options = .*([^`]*)```/.exec(manual) ?? [];
   const source = `${imports}
