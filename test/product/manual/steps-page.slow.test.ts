@@ -43,9 +43,7 @@ async function poolOf(ledger: Ledger) {
   return pool;
 }
 
-const rules = ['Rules', 'Retrying and grouping steps']
-  .flatMap((heading) => examples('rpc/steps.md', heading))
-  .join('');
+const rules = examples('rpc/steps.md', 'Rules').join('');
 
 async function startShop({ body = rules, interruptSteps = false } = {}) {
   const [charges, refunds, parcels] = [new Ledger(), new Ledger(), new Ledger()];
@@ -276,7 +274,7 @@ test('a model that cannot continue starts again behind a reset', async () => {
     yield `run ${++runs}`;
     if (runs === 1) await new Promise(fine);
   }
-  const source = evaluate(examples('reference/steps.md', 'A source that cannot resume')[0], {
+  const source = evaluate(examples('rpc/steps.md', 'A source that cannot resume')[0], {
     model: { answer },
     question: '?',
   }) as (step: StreamStep) => AsyncIterable<unknown>;
@@ -296,7 +294,7 @@ test('a model that is always interrupted starts five times', async () => {
     yield `run ${++runs}`;
     throw new Error('interrupted');
   }
-  const source = evaluate(examples('reference/steps.md', 'A source that cannot resume')[0], {
+  const source = evaluate(examples('rpc/steps.md', 'A source that cannot resume')[0], {
     model: { answer },
     question: '?',
     CallError,
