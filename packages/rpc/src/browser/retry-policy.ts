@@ -1,4 +1,4 @@
-// Decides whether and when the browser client repeats a request. docs/reference/browser-client.md has these rules as a table.
+// Decides whether and when the browser client repeats a request. docs/rpc/browser.md#retries has these rules as a table.
 import { CutOffs } from './cut-offs.ts';
 import type { WireError } from './frames.ts';
 import type { FailureReason, RequestFailure } from './request-failure.ts';
