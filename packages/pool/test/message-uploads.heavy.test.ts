@@ -6,13 +6,17 @@ import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { runInThisContext } from 'node:vm';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import type { Log, ServedSession, Session } from '../src/index.ts';
+import type { Log, PoolElement, ServedSession, Session } from '../src/index.ts';
 import { deferred } from '../src/waiting.ts';
 import { ask, echo, ignoreStalls, newUser, startElement, startRegistrar, undeliveredBy } from './world.ts';
 import type { ElementOptions } from './world.ts';
 
 const cookies = { keys: new Map([[1, Buffer.alloc(32, 7)]]), sealingKeyId: 1 };
 const ignore = (): void => undefined;
+const page = readFileSync(
+  new URL('../../../docs/rserpool/messages-without-commits.md', import.meta.url),
+  'utf8',
+);
 
 async function startPool(options: ElementOptions, closeTimeoutMs = 60_000) {
   const warnings = new Map<string, string>();
@@ -137,7 +141,6 @@ test.each([
   ['a failover', 'interrupted', []],
   ['an error', 'source failed', []],
 ])("the manual's upload, with %s between its rows", async (fault, outcome, expected) => {
-  const page = readFileSync(new URL('../../../docs/reference/message-sessions.md', import.meta.url), 'utf8');
   const [, client, server] = /```ts\n\/\/ client:\n(.*?)\/\/ server:\n(.*?)```/s.exec(page) ?? [];
   type Snippet = (session: Session | ServedSession, argument: unknown) => Promise<void>;
   const upload = runInThisContext(`async (session, rows) => {${client}}`) as Snippet;
@@ -159,6 +162,30 @@ test.each([
   await session.close();
   await element.drain();
   expect(commits).toEqual(expected);
+});
+
+test("the manual's server applies a request once, although the next server gets it again", async () => {
+  const [, code] = /```ts\n(async function serve.*?)```/s.exec(page) ?? [];
+  type Snippet = (scope: object) => Promise<{ serve: (session: ServedSession) => unknown; session: Session }>;
+  const run = runInThisContext(
+    `async ({ PoolElement, user, key, registrars, console }) => {${code}; return { serve, session }}`,
+  ) as Snippet;
+  const registrar = await startRegistrar();
+  const key = 'a1'.repeat(32);
+  const elements: PoolElement[] = [];
+  const register = async (options: ElementOptions) => elements.push(await startElement([registrar], options));
+  const printed: string[] = [];
+  const { serve, session } = await run({
+    PoolElement: { register },
+    user: newUser([registrar]),
+    key,
+    registrars: [registrar.asapAddress],
+    console: { log: (text: string) => printed.push(text) },
+  });
+  await register({ pool: 'apples', serve, key });
+  await elements[0]?.abort();
+  printed.push(await ask(session, '{"id":1,"apples":2}'), await ask(session, '{"id":2,"apples":3}'));
+  expect(printed).toEqual(['2 apples', '2 apples', '5 apples']);
 });
 
 test('with processingTimeoutMs a pipeline finishes before the signal is aborted', async () => {
@@ -190,10 +217,6 @@ test('with processingTimeoutMs a pipeline finishes before the signal is aborted'
 test.each([1, 100_000])(
   "the manual's pipeline stores all with processingTimeoutMs %i",
   async (processingTimeoutMs) => {
-    const page = readFileSync(
-      new URL('../../../docs/reference/message-sessions.md', import.meta.url),
-      'utf8',
-    );
     const [, code] = /```ts\n(const sink .*?)```/s.exec(page) ?? [];
     type Snippet = (scope: object) => Promise<void>;
     const receive = runInThisContext(`async ({ served, store, pipeline, Writable }) => {${code}}`) as Snippet;

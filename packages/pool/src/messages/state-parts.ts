@@ -1,4 +1,4 @@
-// A state in parts, on both sides of a session (docs/reference/states.md).
+// A state in parts, on both sides of a session (docs/rserpool/states.md).
 import { types } from 'node:util';
 import { maxCookieBytes } from '@rserpool/pool-engine';
 import type {

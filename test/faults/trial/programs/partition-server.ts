@@ -7,7 +7,7 @@ import type { Reply } from '../partitions/operations.ts';
 const [server = '', priority = ''] = process.argv.slice(2);
 const policy = { name: 'priority', priority: Number(priority) } as const;
 
-/** A request of a message session can arrive twice, so the application skips one that the state includes (docs/reference/message-sessions.md). */
+/** A request of a message session can arrive twice, so the application skips one that the state includes (docs/rserpool/messages-without-commits.md). */
 async function serveMessages(session: ServedSession): Promise<void> {
   let updates: number[] = [];
   session.on('state', (saved) => (updates = JSON.parse(Buffer.from(saved).toString()) as number[]));
