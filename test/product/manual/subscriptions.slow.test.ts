@@ -80,10 +80,7 @@ test('after SIGTERM, a handler finishes its call and exits, and its subscription
   const [port = 0] = await freePorts(1);
   const exitCodes: number[] = [];
   const oldProcess = Object.assign(new EventEmitter(), { exit: (code: number) => exitCodes.push(code) });
-  const recipe = examples('rpc/frameworks.md', 'Shutting down a `handler`')[0]?.replace(
-    '3000',
-    String(port),
-  );
+  const recipe = examples('rpc/frameworks.md', 'Shutting down a `handler`')[0]?.replace('3000', String(port));
   const scope = { createServer, nodeListener, route: routeWith(oldSales), process: oldProcess };
   await once(evaluate(`(() => { ${recipe}; return server; })()`, scope) as Server, 'listening');
 
