@@ -15,7 +15,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 afterAll(endAll);
 
 const page = readFileSync(
-  fileURLToPath(new URL('../../../docs/reference/scenario-files.md', import.meta.url)),
+  fileURLToPath(new URL('../../../docs/rserpool/simulator.md', import.meta.url)),
   'utf8',
 );
 const worlds = Array.from(page.matchAll(/```world\n([^`]*)```/g), ([, text = '']) => text);
@@ -34,7 +34,7 @@ function file(name: string, text: string | Uint8Array): string {
   return path;
 }
 
-describe('rserpool world, as docs/reference/scenario-files.md shows it', () => {
+describe('rserpool world, as docs/rserpool/simulator.md shows it', () => {
   test('exit code 0 if all expectations hold', async () => {
     const { code, stdout, stderr } = await runHere(['world', file('first.world', first)]);
     expect(stdout).toMatch(/^An element registers: all 2 conditions hold \(seed 1, typed, .* events\)$/);

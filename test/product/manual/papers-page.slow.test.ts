@@ -52,8 +52,8 @@ test("IJAIT: the command prints the page's utilizations and speeds", async () =>
 
 test('GLOBECOM: the demo ends as the page says', () => expectLastLine('GLOBECOM'));
 
-test('the short simulation of the reference agrees with the column Simulated as shipped', async () => {
-  const [, example = ''] = readPage('reference/simulator').split('this shorter simulation');
+test('the short simulation of the simulator page agrees with the column Simulated as shipped', async () => {
+  const [, example = ''] = readPage('rserpool/simulator').split('this shorter simulation');
   const printed = printedMeans(await runCommandOf(example), 'handling time');
   const shown = table1Times('Simulated as shipped').filter((_, row) => row % 5 === 0);
   expect(printed).toHaveLength(2);

@@ -10,14 +10,14 @@ import { runConversation } from '../../src/index.ts';
 import { parseText } from './parse-text.ts';
 
 const page = readFileSync(
-  fileURLToPath(new URL('../../../../docs/reference/scenario-files.md', import.meta.url)),
+  fileURLToPath(new URL('../../../../docs/rserpool/simulator.md', import.meta.url)),
   'utf8',
 );
 const language = readFileSync(new URL('../../conversations/README.md', import.meta.url), 'utf8');
 const worlds = Array.from(page.matchAll(/```world\n([^`]*)```/g), ([, text = '']) => text);
 
-test.each(worlds)('world %# of docs/reference/scenario-files.md holds', (text) => {
-  expect(runConversation(parseText(text, 'scenario-files.md')).failures).toEqual([]);
+test.each(worlds)('world %# of docs/rserpool/simulator.md holds', (text) => {
+  expect(runConversation(parseText(text, 'simulator.md')).failures).toEqual([]);
 });
 
 test('conversations/README.md names every word of the language', () => {
