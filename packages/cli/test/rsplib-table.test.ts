@@ -4,7 +4,7 @@ import { defaultTimers } from '@rserpool/pool-engine';
 import { expect, test } from 'vitest';
 import { buildProgram } from '../src/program/program.ts';
 
-const page = readFileSync(new URL('../../../docs/reference/rsplib.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../../docs/rserpool/rsplib.md', import.meta.url), 'utf8');
 const section = /## Programs and options[^#]*/.exec(page)?.[0] ?? '';
 /** A program's rows begin with the one that names it. */
 const programs = section
