@@ -1,7 +1,7 @@
 // Writes requests as other proxies log them. Where the manual configures a format, its text supplies the fields.
 import { readFileSync } from 'node:fs';
 
-export const manual = readFileSync(new URL('../../../docs/reference/log-replay.md', import.meta.url), 'utf8');
+export const manual = readFileSync(new URL('../../../docs/tools/log-replay.md', import.meta.url), 'utf8');
 
 interface Request {
   readonly atMs: number;
