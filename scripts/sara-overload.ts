@@ -8,7 +8,7 @@ import { readOptions } from './command-line.ts';
 
 const image = 'docs/images/sara-overload.svg';
 const help = `Draws ${image}: what SARA's admission control and selection do to calls, in a simulated cluster.
-It also prints the figures, and those of SA2C's variants in docs/reference/sara.md.
+It also prints the figures, and those of SA2C's variants in docs/tools/sara.md.
 
   npm run sara-overload -- --runs 10
 `;

@@ -83,7 +83,7 @@ function works({ phones, server }: Links): boolean {
   return phones === 'up' && server === 'up';
 }
 
-/** Whether the standby can learn that the active dispatcher fails. docs/reference/sara.md names the two cases in which it cannot. */
+/** Whether the standby can learn that the active dispatcher fails. docs/tools/sara.md names the two cases in which it cannot. */
 function isRevealed({ plane, active, between, later }: Cut): boolean {
   if (between === 'isolated') return later !== 'the other links are cut';
   // A dispatcher that sees media sends no beacon unless some comes after the cut.

@@ -17,7 +17,7 @@ const variants: readonly (readonly [name: string, options: Partial<ClusterOption
 
 const percent = (share: number): string => `${(100 * share).toFixed(0)} %`;
 
-/** The table of SA2C's variants in docs/reference/sara.md: the name, good calls and interrupted calls of each, at three times the capacity. */
+/** The table of SA2C's variants in docs/tools/sara.md: the name, good calls and interrupted calls of each, at three times the capacity. */
 export function variantRows(runs: number): readonly (readonly [string, string, string])[] {
   return variants.map(([name, options]) => {
     const { good, interrupted } = meanResult({ ...options, admission: 'sa2c', offered: 3 }, runs);

@@ -9,8 +9,8 @@ import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { address, hasAddress, Site, stateOf, words } from './site.ts';
 
-const page = readFileSync(new URL('../../../../docs/reference/sara.md', import.meta.url), 'utf8');
-const [, printed = ''] = /## With keepalived.*?```text\n(.*?)```/s.exec(page) ?? [];
+const page = readFileSync(new URL('../../../../docs/tools/sara.md', import.meta.url), 'utf8');
+const [, printed = ''] = /### Move the virtual IP with keepalived.*?```text\n(.*?)```/s.exec(page) ?? [];
 /** Only a host that is ready can become the master, and that takes keepalived's default time. */
 const withDefaults = printed.replaceAll(/^ *(?:weight|interval|version|advert_int) .*\n/gm, '');
 /** Nothing listens there, so the script has to ignore it. */

@@ -71,7 +71,7 @@ async function measure(
 
 /** The cells of the manual's table, by the player's name and then by the column's. */
 function printedTable(): Map<string, Map<string, string>> {
-  const page = readFileSync(new URL('../../../../docs/tools/sara.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../../docs/tools/sara-rtsp.md', import.meta.url), 'utf8');
   const lines = /^\| Player .*\n(?:\|.*\n)+/m.exec(page)?.[0].trimEnd().split('\n') ?? [];
   const [head = [], , ...rows] = lines.map((line) =>
     line
