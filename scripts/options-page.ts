@@ -62,9 +62,14 @@ function entryOf(member: Member, { heading, defaults, absentByDefault, isResult 
   if (meaning === '') problems.push(`${heading}: ${name} has no comment`);
   if (fallback === undefined && !isResult && !isRequired)
     problems.push(`${heading}: the comment of ${name} does not end with "Default: …"`);
-  const need = fallback === undefined ? 'Required.' : `Default: ${fallback}`;
-  const text = `**\`${name}\`**: \`${type}\`${isResult ? '' : `. ${need}`}\n\n${meaning}`;
+  const text = `**\`${name}\`**: \`${type}\`${isResult ? '' : defaultClause(fallback)}\n\n${meaning}`;
   return `- ${withCodeMarked(text).replaceAll('\n', '\n  ')}`;
+}
+
+/** The preface says once that an option without this clause is unset by default. */
+function defaultClause(fallback: string | undefined): string {
+  if (fallback === undefined) return '. Required.';
+  return fallback === 'none.' ? '' : `. Default: ${fallback}`;
 }
 
 /** Comments write variables and string values without backticks. */
@@ -80,7 +85,7 @@ function linkTo({ heading }: Section): string {
     .toLowerCase()
     .replace(/[^\w ]/g, '')
     .replaceAll(' ', '-');
-  return `${heading.startsWith('###') ? '  ' : ''}- [${title}](#${anchor})`;
+  return `[${title}](#${anchor})`;
 }
 
 for (const [type, options] of optionsByType)
@@ -88,10 +93,11 @@ for (const [type, options] of optionsByType)
     if (!optionSections.some((section) => belongsTo(option, section)))
       problems.push(`${type}.${option.name} fits no section of scripts/options-page/sections.ts`);
 
+const mainSections = sections.filter(({ heading }) => heading.startsWith('## '));
 const parts = [
   '<!-- Written by `npm run docs:options` from the comments in the source. Change those, not this page. -->',
   preface,
-  sections.map(linkTo).join('\n'),
+  `Sections: ${mainSections.map(linkTo).join(', ')}.`,
   ...sections.flatMap((section) => [
     section.heading,
     introductionOf(section),

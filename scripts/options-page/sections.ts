@@ -33,7 +33,7 @@ export const preface = `# Options
 This page lists the options of \`rserpool\`, \`rserpool/rpc\`, \`rserpool/rpc/handler\` and \`rserpool/rpc/browser\` with their types, defaults and meanings, and what the main functions return. Most
 programs need only \`methods\`, \`key\`, \`registrars\` and \`credential\`. In each section the most common options come first.
 
-A name that ends in \`Ms\` is a time in milliseconds. A default such as \`RSERPOOL_KEY\` is an environment variable. A wrong
+An option that is not required and shows no default is unset by default. A name that ends in \`Ms\` is a time in milliseconds. A default such as \`RSERPOOL_KEY\` is an environment variable. A wrong
 value or an unknown name is an error with the code \`invalid-argument\`. An option that is an object, such as
 \`timing\`, has a section for its fields. The names say "element" for a server and "user" for a client, as the RFCs do.
 The [API reference](api.md) has all other types, and the options of the other entry points.`;
@@ -95,7 +95,8 @@ export const sections: readonly Section[] = [
   },
   {
     heading: '### Options of a session',
-    introduction: '`client.session(options)` takes these options.',
+    introduction:
+      '`client.session(options)` takes these options. With a `store`, it takes the `id` of a [named session](../rpc/named-sessions.md) instead.',
     types: ['ResumeOptions'],
   },
   {
@@ -139,7 +140,7 @@ Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames} and \
   {
     heading: '### Options of a browser session',
     introduction:
-      '`client.session(options)` takes these options. `clearSession(session)` removes what the session has stored.',
+      '`client.session(options)` takes these options, or the `id` of a [named session](../rpc/named-sessions.md#in-a-browser). `clearSession(session)` removes what the session has stored.',
     entry: 'rserpool/rpc/browser',
     types: ['StoredSessionOptions', 'TokenSessionOptions'],
     first: 'storage name',
@@ -209,8 +210,7 @@ Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames} and \
   },
   {
     heading: '### `announce`',
-    introduction:
-      'These are the fields of the option `announce`, with which registrars are found by multicast.',
+    introduction: 'These fields say how registrars are found by multicast.',
     types: ['AnnounceOptions'],
   },
   {
@@ -229,7 +229,7 @@ Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames} and \
   },
   {
     heading: '### `tlsFiles`',
-    introduction: 'These are the fields of the option `tlsFiles`. The files are read again when they change.',
+    introduction: 'These files are read again when they change.',
     types: ['TlsFiles'],
   },
   {

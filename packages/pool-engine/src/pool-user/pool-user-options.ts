@@ -37,7 +37,10 @@ export interface PoolUserEngineOptions extends RegistrarHuntOptions {
   readonly subscribe?: boolean;
   /** The labels that elements must or should have. Default: any element. */
   readonly selector?: LabelSelector;
-  /** Asks registrars to include each server's labels, which `resolve` then gives as `description.labels`. Default: false. */
+  /**
+   * Asks registrars to include each server's labels, which `resolve` and `watch` of a `PoolUser` then give as `description.labels`. A client
+   * of `connect` has neither method, and selects by label without this option. Default: false.
+   */
   readonly withLabels?: boolean;
   /** For selection among what was resolved. Default {@link standardPolicies}. */
   readonly policies?: PolicyRegistry;

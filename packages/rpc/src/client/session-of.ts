@@ -12,7 +12,7 @@ import { readToken } from './session-token.ts';
 /** Options of {@link Sessions.session}. */
 export interface ResumeOptions {
   /**
-   * A session token that {@link Savable.save} has returned. If the token is not genuine, calls fail with 'state-refused'. Default: a new
+   * A session token that `session.save()` has returned. If the token is not genuine, calls fail with 'state-refused'. Default: a new
    * session.
    */
   readonly from?: string | null | undefined;
