@@ -82,7 +82,7 @@ export function drawFigure({ experiment, points }: ExperimentResult): Promise<st
 }
 
 /** What to tell somebody who lacks the packages that draw. */
-export const plotsNeed = 'plots need two more packages: npm install vega@5 vega-lite@5';
+export const plotsNeed = 'plots need two more packages: npm install vega@6 vega-lite@6';
 
 /** Whether {@link drawSvg} has failed for want of its packages. */
 export function isMissingPackage(error: unknown): boolean {

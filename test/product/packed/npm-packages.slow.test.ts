@@ -276,7 +276,7 @@ test('simulations need no other package, in threads and in a pool; only their pl
 
   const plain = sim(`${study} threads`);
   expect(plain.code, plain.output).toBe(0);
-  expect(plain.output.match(/npm install.*/g)).toEqual(['npm install vega@5 vega-lite@5']);
+  expect(plain.output.match(/npm install.*/g)).toEqual(['npm install vega@6 vega-lite@6']);
   expect(filesOf('threads')).toEqual(['runs.jsonl', 'study.tsv']);
   expect(rowsOf('threads')).toHaveLength(2);
 
