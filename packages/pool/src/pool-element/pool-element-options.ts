@@ -136,7 +136,7 @@ export interface PoolElementOptions
   /**
    * With `commits`: lets clients continue a session from a token of `session.save()`. Set it at all servers of the pool. A token is a
    * snapshot, so a client can then replay any earlier state of its session: keep balances and quotas in a database. Without this option, a
-   * server refuses a state if it has seen a later one. Default: false.
+   * server refuses a state only if the session has already presented a later one to it. Default: false.
    */
   readonly resumable?: boolean | undefined;
   /**

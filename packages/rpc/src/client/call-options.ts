@@ -35,7 +35,7 @@ export interface CallOptions {
   readonly key?: string | undefined;
   /** Metadata that hooks and the handler get as `call.meta`, such as an access token. Default: none. */
   readonly meta?: Readonly<Record<string, string>> | undefined;
-  /** How many servers this call may cost before it fails with 'gave-up'. Default: the `maxDeliveryAttempts` of `connect`. */
+  /** How many servers this call may lose in a row before it fails with 'gave-up'. Default: the `maxDeliveryAttempts` of `connect`. */
   readonly maxDeliveryAttempts?: number | undefined;
 }
 
