@@ -120,7 +120,7 @@ export const sections: readonly Section[] = [
     heading: '## `handler`',
     introduction: (
       sharedNames,
-    ) => `\`handler(handlers, options)\` from \`rserpool/rpc/handler\` makes [a route for web pages](../rpc/frameworks.md#mounting-a-handler). It needs \`pool\`, \`methods\` and a state key. The route's \`drain(timeoutMs)\` [shuts it down](calls.md#shutting-down-a-handler).
+    ) => `\`handler(handlers, options)\` from \`rserpool/rpc/handler\` makes [a route for web pages](../rpc/frameworks.md#mounting-a-handler). It needs \`pool\`, \`methods\` and a state key. The route's \`drain(timeoutMs)\` [shuts it down](../rpc/frameworks.md#shutting-down-a-handler).
 
 Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames} and \`key\`. It joins no pool and holds no connections, so it rejects others, such as \`maxSessions\`. Its own options follow.`,
     entry: 'rserpool/rpc/handler',
