@@ -199,7 +199,7 @@ describe.each(proofs)('with $proof', ({ flags, options }) => {
         serve: () => undefined,
         ...client('rival', asap),
       });
-      await expect(replacing).rejects.toThrow('element 7 belongs to another identity');
+      await expect(replacing).rejects.toThrow('element 0x00000007 belongs to another identity');
       const { network, remote } = await reach('rival', asap);
       const answer = await new Promise<AsapMessage>((onMessage) => {
         const channel = network.connector(asapCodec)(remote, {

@@ -41,7 +41,7 @@ test('after a time-out the session is of use, and a late reply is nobody’s', a
   await expect(session.request('300', { timeoutMs: 50 })).rejects.toMatchObject({
     code: 'timeout',
     message: expect.stringMatching(
-      /^\[timeout\] pool 'TestPool': no reply: element \d+ has not answered; gave up after 50 ms$/,
+      /^\[timeout\] pool 'TestPool': no reply: element 0x[0-9a-f]{8} has not answered; gave up after 50 ms$/,
     ) as unknown,
   });
   expect((await session.request('400')).text()).toBe('waited 400'); // the late one would have come before

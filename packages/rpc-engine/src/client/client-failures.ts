@@ -7,7 +7,7 @@ import { maxKeptUploadBytes } from './upload-sender.ts';
 const messages = {
   [callFailures.withdrawn]: 'the call was aborted before it finished',
   [callFailures.closed]: 'the session was closed',
-  [callFailures.uploadLost]: `the server failed after more than ${maxKeptUploadBytes} bytes of the upload, which is too much to resend. Upload again, or split the data.`,
+  [callFailures.uploadLost]: `the server failed or drained after more than ${maxKeptUploadBytes} bytes of the upload, which is too much to resend. Upload again, or split the data.`,
 };
 
 export type ClientFailureCode = keyof typeof messages;

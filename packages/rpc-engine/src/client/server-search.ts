@@ -49,7 +49,7 @@ const refusals = new Map<string, Refusal>([
     'unknown-key',
     {
       code: stateRefused,
-      text: 'the session cannot be decrypted. Check RSERPOOL_KEY, because the servers have another key for its state',
+      text: 'the session cannot be decrypted. Check for a key rotation, and compare RSERPOOL_KEY or the credentials of the servers: they have another key for its state',
     },
   ],
   [

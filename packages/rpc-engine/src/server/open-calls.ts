@@ -46,7 +46,7 @@ export function blockedBy({ method, input, overflow }: UnfinishedCall): CallFail
   }
   return {
     code: callFailures.unfinished,
-    message: `the session's call of '${method}' is unfinished, so other calls can only read the state. Wait for it, resume it by repeating it with the same input, or abandon it with 'save({ abandon: true })'.`,
+    message: `the session's call of '${method}' is unfinished, so other calls can only read the state. Wait for it, resume it by repeating it with the same input and 'key', or abandon it with 'save({ abandon: true })'.`,
     data,
   };
 }

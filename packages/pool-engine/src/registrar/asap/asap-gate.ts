@@ -1,3 +1,4 @@
+import { idText } from '@rserpool/wire';
 import type { AsapMessage, PoolHandle } from '@rserpool/wire';
 import type { AccessRules, Principal } from '../../access/access-rules.ts';
 import { denialCause, memberScopeConflict, scopeConflict } from '../../access/denial.ts';
@@ -94,7 +95,7 @@ export class AsapGate {
     const isForeign = (element?.description?.owner ?? identity) !== identity;
     return (
       access.denial(provedOn(link, identity), 'serve', pool) ??
-      (isForeign ? `access denied: element ${elementId} belongs to another identity` : undefined)
+      (isForeign ? `access denied: element ${idText(elementId)} belongs to another identity` : undefined)
     );
   }
 
