@@ -1,41 +1,25 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, relative, sep } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { Application } from 'typedoc';
+import { join } from 'node:path';
 import { readOptions } from './command-line.ts';
-import { repositoryUrl } from './repository.ts';
-import { writeDocuments } from './site/documents.ts';
-import { modules, useImportNames } from './site/modules.ts';
+import { root } from './entry-points.ts';
+import { buildApiReference } from './site/api-reference.ts';
+import { brokenLinksIn } from './site/broken-links.ts';
+import { buildManual } from './site/manual.ts';
+import { apiFolder } from './site/pages.ts';
 
-const help = `Builds a searchable site of the manual and the API reference, in dist/site. Its index.html needs no web server.
+const help = `Builds the site in dist/site: the manual with VitePress, and the API reference under api/ with TypeDoc.
 
-  npm run docs:site
+  npm run docs:site    builds it
+  npm run docs:serve   shows it at http://127.0.0.1:4173
 
-docs/README.md gives the pages and their order, and the packages' exports the modules. The exit code is 1 after any warning, such as a broken link.
+docs/README.md gives the pages and their order, and the packages' exports the modules. The exit code is 1 after a broken link or anchor, or a warning of TypeDoc.
 `;
 readOptions(help, {});
 
-const root = fileURLToPath(new URL('..', import.meta.url));
-const folder = mkdtempSync(join(tmpdir(), 'rserpool-site-'));
-try {
-  const documents = await writeDocuments(root, folder, repositoryUrl);
-  const typedoc = await Application.bootstrapWithPlugins({
-    options: join(root, 'typedoc.json'),
-    entryPoints: modules.map(({ sourceFile }) => sourceFile.replaceAll(sep, '/')), // as globs
-    ...documents,
-  });
-  useImportNames(typedoc);
-  const project = await typedoc.convert();
-  if (project !== undefined) {
-    typedoc.validate(project);
-    await typedoc.generateOutputs(project);
-    // TypeDoc copies a linked page that it does not know, and links to the raw Markdown.
-    for (const path of [...project.files.getMediaPaths()].filter((each) => each.endsWith('.md')))
-      typedoc.logger.error(`${relative(folder, path)} is linked, but is not a page of the site`);
-  }
-  if (project === undefined || typedoc.logger.hasErrors() || typedoc.logger.hasWarnings())
-    process.exitCode = 1;
-} finally {
-  rmSync(folder, { recursive: true });
-}
+const siteFolder = join(root, 'dist/site');
+buildManual(siteFolder);
+const isApiValid = await buildApiReference(join(siteFolder, apiFolder));
+const brokenLinks = brokenLinksIn(siteFolder);
+for (const problem of brokenLinks) console.error(problem);
+
+if (isApiValid && brokenLinks.length === 0) console.log('Built dist/site. To view it: npm run docs:serve');
+else process.exitCode = 1;

@@ -3,22 +3,29 @@ import { posix } from 'node:path';
 
 export const indexPage = 'docs/README.md';
 
-export interface Section {
-  readonly title: string;
-  /** The section of the index, as a page of its own. */
-  readonly text: string;
-  /** Paths from the repository's root, in reading order. */
-  readonly pages: readonly string[];
+export interface ListedPage {
+  /** The text of its link in the index, as Markdown. */
+  readonly label: string;
+  /** From the repository's root. */
+  readonly path: string;
 }
 
-/** Each second-level heading of the index is a section. Its pages are the links that begin the rows of its tables. */
+export interface Section {
+  readonly title: string;
+  /** In reading order. */
+  readonly pages: readonly ListedPage[];
+}
+
+const leadingLink = /^(?:\||[-*]|\d+\.) +\[([^\]]+)\]\(([^)#:]+\.md)\)/gm;
+
+/** Each second-level heading of the index is a section. Its pages are the links that begin its table rows or list items. */
 export function sectionsOf(index: string): Section[] {
   const [, ...sections] = index.split(/^## /m);
   return sections.map((section) => ({
-    title: section.slice(0, section.indexOf('\n')),
-    text: `# ${section}`,
-    pages: Array.from(section.matchAll(/^\| \[[^\]]+\]\(([^)#]+\.md)\)/gm), ([, path = '']) =>
-      posix.join(posix.dirname(indexPage), path),
-    ),
+    title: section.slice(0, section.indexOf('\n')).trim(),
+    pages: Array.from(section.matchAll(leadingLink), ([, label = '', path = '']) => ({
+      label,
+      path: posix.join(posix.dirname(indexPage), path),
+    })),
   }));
 }

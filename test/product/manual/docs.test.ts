@@ -48,7 +48,7 @@ test('every link between pages leads to a file, and to a heading of it', () => {
 });
 
 test('the index lists every page of the manual once, so the site has it too', () => {
-  const listed = sectionsOf(read(indexPage)).flatMap(({ pages }) => pages);
+  const listed = sectionsOf(read(indexPage)).flatMap(({ pages }) => pages.map(({ path }) => path));
   const pages = files.filter((path) => /^docs\/.*\.md$/.test(path) && path !== indexPage);
   expect(listed.filter((path) => path.startsWith('docs/')).sort()).toEqual(pages.sort());
 });

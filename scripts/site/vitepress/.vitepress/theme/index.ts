@@ -1,0 +1,4 @@
+import theme from 'vitepress/theme-without-fonts';
+import './site.css'; // after the theme, whose rules it overrides
+
+export default theme;
