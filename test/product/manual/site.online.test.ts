@@ -72,7 +72,8 @@ test.each([
 });
 
 test.each([
-  ['health check', /^\/operations\/.*#.*(health|probe)/],
+  ['health check', /^\/operations\/(?!upgrading).*#.*(health|probe)/],
+  ['rolling upgrade', /^\/operations\/upgrading/],
   ['timeout', /^\/rpc\/.*#.*timeout/],
   ['graceful shutdown', /^\/operations\/.*#.*(shutdown|drain)/],
   ['kubernetes', /^\/operations\/.*kubernetes/],

@@ -36,8 +36,8 @@ export const miniSearch: MiniSearchConfig = {
     prefix: (_term, index, terms) => index === terms.length - 1,
     fuzzy: (term) => (/^[a-z]{6,}$/.test(term) ? 1 : false),
     boostDocument: (id: string, _term, stored) => {
-      const mentionsEveryTopic = /^\/(CHANGELOG|CONTRIBUTING|contents|test\/)/.test(id);
-      if (mentionsEveryTopic) return 0.4;
+      const mentionsEveryTopic = /^\/(CHANGELOG|CONTRIBUTING|contents|operations\/upgrading|test\/)/.test(id);
+      if (mentionsEveryTopic) return 0.6;
       const isTopOfPage = (stored?.['titles'] as string[] | undefined)?.length === 0;
       return isTopOfPage ? 1.4 : 1;
     },
