@@ -1,4 +1,5 @@
 // Runs the manual's examples of groups, fallbacks and deploys as they are printed.
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Call } from 'rserpool/rpc';
 import { removedStep, silent, uninterrupted } from 'rserpool/rpc';
 import { testPool } from 'rserpool/rpc/testing';
@@ -63,4 +64,23 @@ test('a version that declares its changes resumes a call of the old one', async 
     ship: () => 'shipped',
   });
   expect([await pool.run(undefined, { key: 'a' }), write.mock.calls.length]).toEqual(['shipped', 1]);
+});
+
+test('a watched job continues after a failover, and stops at once', async () => {
+  let polls = 0;
+  const names = {
+    jobs: { status: () => `${++polls} %` },
+    setTimeout: (_delayMs: number, value: undefined, options: object) => sleep(20, value, options),
+  };
+  const [method] = examples('rpc/stopping.md', 'The replay after a Stop');
+  const handlers = evaluate(`{ ${method} }`, names) as {
+    watch(id: string, call: Call): AsyncGenerator<string>;
+  };
+  const pool = await testPool(handlers, { log: silent, methods: ['watch'], interruptSteps: true });
+  onTestFinished(() => pool.close());
+  const percents: number[] = [];
+  for await (const status of pool.watch('job', { key: 'a' }))
+    if (percents.push(parseInt(status)) === 6) break;
+  expect(percents).toEqual([...new Set(percents)].sort((one, other) => one - other));
+  expect(percents).toHaveLength(6);
 });
