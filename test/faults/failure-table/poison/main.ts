@@ -54,10 +54,15 @@ async function run(row: PoisonRow | InnocentRow): Promise<void> {
   if (problems.length > 0) process.exitCode = 1;
 }
 
-// The rows that wait longest come first, so that all lanes end together.
-const waits = (row: PoisonRow | InnocentRow): number =>
-  'death' in row && row.death === 'block' ? row.cost.least : 0;
+// The innocent rows need servers that restart in about a second. The other rows start so many processes that a restart takes several.
 await lanes.map(
-  rows.toSorted((one, other) => waits(other) - waits(one)),
+  rows.filter((row) => 'event' in row),
+  run,
+);
+
+// The rows that wait longest come first, so that all lanes end together.
+const waits = (row: PoisonRow): number => (row.death === 'block' ? row.cost.least : 0);
+await lanes.map(
+  rows.filter((row) => 'death' in row).toSorted((one, other) => waits(other) - waits(one)),
   run,
 );

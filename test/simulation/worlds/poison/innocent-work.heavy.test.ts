@@ -36,6 +36,26 @@ test.each<[string, (pool: PoisonedPool) => Promise<unknown>]>([
   expect([pool.victims.length, pool.untouched.length]).toEqual([5, 1]);
 });
 
+// The culprit and its neighbours then wait for the same server, so the first pauses do not separate them.
+test('with restarts of 8 s, a poison call takes at most one in a hundred running calls with it', async () => {
+  const [seeds, callsPerSeed] = [20, 30];
+  const ends: string[] = [];
+  for (let seed = 1; seed <= seeds; seed++) {
+    const pool = new PoisonedPool({ seed, restartMs: 8_000 });
+    await pool.play(async () => {
+      const { session } = pool.connect();
+      const calls = Array.from({ length: callsPerSeed }, () => endOf(session().work()));
+      await pool.sleep(500);
+      expect(await endOf(pool.connect().session().kill())).toBe('gave-up');
+      ends.push(...(await Promise.all(calls)));
+    });
+    expect(pool.untouched).toHaveLength(1);
+  }
+  const failures = ends.filter((end) => end !== 'done');
+  expect(failures.filter((end) => end !== 'gave-up')).toEqual([]);
+  expect(failures.length).toBeLessThanOrEqual((seeds * callsPerSeed) / 100);
+});
+
 test('two of three servers die at once, for good', async () => {
   const pool = new PoisonedPool({ restartMs: Infinity });
   const { failures } = await besideInnocents(pool, () => {
