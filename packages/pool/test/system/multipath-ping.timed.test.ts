@@ -29,12 +29,15 @@ describe.skipIf(lacks(whyNoNetworks()))('paths between machines', () => {
     const options = `--multipath lia --count 60 --size 30000 --silence 60s --wait 60s --registrar ${server.address}`;
     const startPing = (more: string): CliProcess => client.run('ping', ...`${options} ${more}`.split(' '));
 
-    // One path cannot carry this rate.
-    const shared = await pathsOf(startPing('--interval 1ms'));
-    expect(shared.map(({ to, state }) => [to, state])).toEqual([
+    const paced = await pathsOf(startPing('--interval 50ms'));
+    expect(paced.map(({ to, state }) => [to, state])).toEqual([
       [server.address, 'active'],
       [secondAddressOf(server), 'active'],
     ]);
+
+    // One path cannot carry this rate. The links drop packets, so a timeout can leave a path potentially failed just as the ping ends.
+    const shared = await pathsOf(startPing('--interval 1ms'));
+    expect(shared.map(({ to }) => to)).toEqual([server.address, secondAddressOf(server)]);
     for (const { sent } of shared) expect(sent).toBeGreaterThan(30_000);
     expect(shared.reduce((sum, { received }) => sum + received, 0)).toBeGreaterThanOrEqual(60 * 30_000);
 
