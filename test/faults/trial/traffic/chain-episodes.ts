@@ -110,12 +110,17 @@ async function sendAll(session: Session, plan: Plan): Promise<Transcript['messag
   return (await Promise.all(outcomes)).flat();
 }
 
-/** Resolves with nothing after a timeout. Any other error counts as a wrong reply. */
+/** A request that fails with one of these codes must be missing from the state, which the later replies then show. */
+const codesOutsideState: readonly string[] = ['timeout', 'overloaded'];
+
+/** Resolves with nothing after such a failure. Any other error counts as a wrong reply. */
 async function request(session: Session, text: string, timeoutMs: number): Promise<Transcript['messages']> {
   try {
     return [{ text, reply: (await session.request(text, { timeoutMs })).text().trimEnd() }];
   } catch (thrown) {
-    return (thrown as RSerPoolError).code === 'timeout' ? [] : [{ text, reply: String(thrown) }];
+    return codesOutsideState.includes((thrown as RSerPoolError).code)
+      ? []
+      : [{ text, reply: String(thrown) }];
   }
 }
 
