@@ -30,7 +30,8 @@ async function post(url: string, headers: Headers = {}, body?: unknown) {
 
 test("chosen headers arrive under names of their own, and never the gateway's token", async () => {
   const { startGateway } = await shopOf({ about });
-  const api = await startGateway({ token, forwardHeaders: ['Authorization', 'cookie', 'User'] });
+  const names = ['Authorization', 'cookie', 'User'];
+  const api = await startGateway({ token, forwardHeaders: names, callerHeaders: names });
   const send = (headers: Headers) => post(`${api}/pools/shop/about`, { 'rserpool-token': token, ...headers });
   const sent = { ...bearer('ann'), cookie: ['a=1', 'b=2'], user: 'root', other: 'x', traceparent: 't' };
   expect((await send(sent)).json.meta).toEqual({
@@ -47,7 +48,12 @@ test("chosen headers arrive under names of their own, and never the gateway's to
 test('another site cannot make a call with the cookies of a visitor', async () => {
   const origin = 'https://shop.example';
   const { startGateway } = await shopOf({ about });
-  const url = `${await startGateway({ forwardHeaders: ['cookie'], origins: [origin] })}/pools/shop/about`;
+  const api = await startGateway({
+    forwardHeaders: ['cookie'],
+    callerHeaders: ['cookie'],
+    origins: [origin],
+  });
+  const url = `${api}/pools/shop/about`;
   const cases: [Headers, number][] = [
     [{ origin }, 200],
     [{}, 200],
@@ -110,7 +116,10 @@ test("one caller's idempotency key never meets another's", async () => {
     (await post(`${api}/pools/shop/about`, { 'idempotency-key': '1', ...headers })).json.key;
   const { key } = await library.about(undefined, { key: '1' });
   expect(await keyAt(await startGateway())).toBe(key);
-  const api = await startGateway({ forwardHeaders: ['authorization', 'x-request-id', 'x-forwarded-user'] });
+  const api = await startGateway({
+    forwardHeaders: ['authorization', 'x-request-id', 'x-forwarded-user'],
+    callerHeaders: ['authorization', 'x-forwarded-user'],
+  });
   const keys = [key, await keyAt(api), await keyAt(api, bearer('ann')), await keyAt(api, bearer('bob'))];
   expect(new Set([...keys, await keyAt(api, { 'x-forwarded-user': 'ann' })]).size).toBe(5);
   expect(await keyAt(api, { ...bearer('ann'), 'x-request-id': '2' })).toBe(keys[2]);

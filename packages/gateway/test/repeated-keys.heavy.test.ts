@@ -10,7 +10,8 @@ class Wallet {
 }
 
 test("a page's key counts once, although its caller headers change", async () => {
-  const api = await (await shopOf(Wallet)).startGateway({ forwardHeaders: ['cookie'] });
+  const { startGateway } = await shopOf(Wallet);
+  const api = await startGateway({ forwardHeaders: ['cookie'], callerHeaders: ['cookie'] });
   const open = (cookie: string) =>
     connect<typeof Wallet>(`${api}/calls/shop`, { timeoutMs: 600_000, headers: { cookie } });
   const wallet = open('seen=1').session();

@@ -120,7 +120,7 @@ async function startProcesses(origin: string, outsidePort: number, ports: readon
       const version = versionCycle[(place + generation) % versionCycle.length] ?? 'current';
       return new CliProcess(ownPorts.map(String), { program: programs[version], within: withinShop });
     });
-  const command = `gateway shop --json --public-pool shop --allow-origin ${origin} --http-name shop.test --forward-header Cookie`;
+  const command = `gateway shop --json --public-pool shop --allow-origin ${origin} --http-name shop.test --forward-header Cookie --caller-header Cookie`;
   const gateway = ports.slice(0, 2).map((port) => ({
     port,
     instance: new Instance(

@@ -26,7 +26,7 @@ export const gatewayCommand = defineCommand({
     ),
     callerHeader: texts(
       '<name>',
-      'header, or cookie:NAME, that keeps the idempotency keys of callers apart; default: the forwarded ones',
+      'header, or cookie:NAME, that keeps the idempotency keys of users apart and stays the same in a retry; required with --forward-header, except for request IDs, trace headers and client addresses',
     ),
     httpName: texts('<name>', 'host name that clients may use, beside localhost and IP addresses'),
     allowOrigin: texts('<origin>', 'web pages that may use it, such as https://shop.example'),

@@ -22,6 +22,8 @@ export type HttpApiOptions = ListenOptions &
   };
 
 const requestTimeoutMs = 30_000;
+/** Request IDs, trace headers and client addresses, in lower case. They identify no user, so forwarding them needs no caller header. */
+const identifiesNoUser = /(request|correlation)-id$|trace|^x-b3-|^baggage$|forwarded(-for|-server)?$|-ip$/;
 const routesText =
   'expected GET /v1/pools, /v1/prometheus or /v1/pools/POOL/{servers,select,prometheus}, or POST /v1/{pools,calls}/POOL/METHOD';
 
@@ -140,10 +142,19 @@ function lookUp(
   throw new ApiError(404, 'not-found', routesText);
 }
 
+/**
+ * Only the operator knows which header identifies a user and stays the same in a retry, so there is no default.
+ * @throws RSerPoolError invalid-argument
+ */
 function callersOf({ forwardHeaders = [], callerHeaders = [] }: CallerOptions): Callers {
-  return new Callers(
-    // The command passes an empty list if the flag is absent.
-    { forwardHeaders, callerHeaders: callerHeaders.length > 0 ? callerHeaders : undefined },
-    '--forward-header',
+  const callers = new Callers({ forwardHeaders, callerHeaders }, '--forward-header');
+  const userHeaders = forwardHeaders.filter((name) => !identifiesNoUser.test(name.toLowerCase()));
+  if (userHeaders.length === 0 || callerHeaders.length > 0) return callers;
+  throw invalid(
+    `--caller-header is required, because the gateway forwards headers that may identify users: ${userHeaders.join(', ')}. ` +
+      "It keeps one user's idempotency keys apart from another's. If its value changes before a retry, the side effects can run twice. " +
+      'Name a header or cookie that identifies a user and stays the same in a retry, such as --caller-header cookie:sid, ' +
+      'or --caller-header Authorization if tokens are not refreshed. ' +
+      `To keep the keys of a gateway that ran without the flag, pass ${userHeaders.map((name) => `--caller-header ${name}`).join(' ')}.`,
   );
 }

@@ -63,7 +63,7 @@ export class HttpCalls {
         return response;
       };
       await this.#pages.serve({ pool: client, method, caller, respond, signal: left.signal }, chunks);
-      caller.warnAboutKey(client, 'browser', survey.lacksOwners);
+      caller.warnAboutKey(client, survey.lacksOwners);
       return;
     }
     await this.#pages.room.read(
@@ -93,7 +93,7 @@ export class HttpCalls {
             options,
           },
           response,
-        ).finally(() => caller.warnAboutKey(client, 'json', survey.lacksOwners));
+        ).finally(() => caller.warnAboutKey(client, survey.lacksOwners));
       },
     );
   }

@@ -7,13 +7,11 @@ import { ApiError } from './api-error.ts';
 
 type WithHeaders = Pick<IncomingMessage, 'headersDistinct'>;
 type CalledPool = Pick<CallingPool, 'name' | 'host'>;
-/** A server with `owner` ignores the caller headers in calls of the browser client, but not in a gateway's JSON calls. */
-type ClientKind = 'browser' | 'json';
 
 export interface CallerOptions {
   /** These reach the servers as `call.meta['http.NAME']`. */
   readonly forwardHeaders?: readonly string[];
-  /** A gateway's headers, or `cookie:NAME`, that tell one caller from another. Default: those that are forwarded, unless they differ in a retry. */
+  /** A gateway's headers, or `cookie:NAME`, that tell one caller from another. Idempotency keys depend on their names and values. */
   readonly callerHeaders?: readonly string[] | undefined;
 }
 
@@ -27,23 +25,19 @@ interface KeyUse {
 /** Who has made a request. */
 export interface Caller {
   readonly meta: Record<string, string>;
-  /** `scoped` uses headers that the program has not declared stable, so the next request may get another key. */
-  readonly hasUnstableScope: boolean;
   /** @returns a key that no other caller has, nor any client of the library */
   scoped(key: string, hasSession: boolean): string;
   /**
-   * Warns, once per pool, if the key from `scoped` can change in a retry or be shared by different users.
+   * Warns, once per pool, if the key from `scoped` can be shared by different users, because the request lacks a caller header.
    * @param lacksOwners the service is known to lack the option `owner`. A gateway learns that only during its first call.
    */
-  warnAboutKey(pool: CalledPool, client: ClientKind, lacksOwners: boolean): void;
+  warnAboutKey(pool: CalledPool, lacksOwners: boolean): void;
 }
 
 /** These keep their names in `call.meta`, so that a trace continues at the server. */
 const traceHeaders = ['traceparent', 'tracestate'];
 /** No caller can set the names that clients of the library use, such as 'user'. */
 const metaPrefix = 'http.';
-/** A retry must keep its key, although proxies number it anew, and although a phone may have changed its network. */
-const differsInRetry = /(request|correlation)-id$|trace|^x-b3-|^baggage$|forwarded(-for|-server)?$|-ip$/;
 const cookiePrefix = 'cookie:';
 const callerFlag = '--caller-header';
 
@@ -51,8 +45,6 @@ const callerFlag = '--caller-header';
 export class Callers {
   readonly #forwarded: readonly string[];
   readonly #identifying: readonly string[];
-  /** True if the program has not chosen the identifying headers. */
-  readonly #usesDefault: boolean;
   /** The warnings that have been logged, each with its pool. */
   readonly #warned = new Set<string>();
 
@@ -60,17 +52,15 @@ export class Callers {
    * @param forwardOption how messages spell `forwardHeaders`: as a handler's option, or as a gateway's flag
    * @throws RSerPoolError invalid-argument
    */
-  constructor({ forwardHeaders = [], callerHeaders }: CallerOptions, forwardOption: string) {
+  constructor({ forwardHeaders = [], callerHeaders = [] }: CallerOptions, forwardOption: string) {
     this.#forwarded = forwardHeaders.map((name) => checkName(forwardOption, name).toLowerCase());
-    const given = callerHeaders?.map((name) =>
+    const given = callerHeaders.map((name) =>
       name.toLowerCase().startsWith(cookiePrefix)
         ? cookiePrefix + checkName(callerFlag, name.slice(cookiePrefix.length))
         : checkName(callerFlag, name).toLowerCase(),
     );
-    const logins = this.#forwarded.filter((name) => !differsInRetry.test(name));
     // Gateways that list them in another order must make the same keys.
-    this.#identifying = [...new Set(given ?? logins)].sort();
-    this.#usesDefault = given === undefined;
+    this.#identifying = [...new Set(given)].sort();
   }
 
   /** Whether the gateway looks at any header that may name a caller. */
@@ -99,7 +89,6 @@ export class Callers {
     let keyUse: KeyUse | undefined;
     return {
       meta: Object.fromEntries(meta),
-      hasUnstableScope: this.#usesDefault && identity.length > 0,
       scoped(key, hasSession) {
         const missing = identity.filter(([, value]) => (value ?? '') === '').map(([name]) => name);
         keyUse = { hasSession, missing };
@@ -107,23 +96,11 @@ export class Callers {
           .update(JSON.stringify([identity, key]))
           .digest('base64url')}`;
       },
-      warnAboutKey: (pool, client, lacksOwners) => {
-        if (keyUse === undefined || identity.length === 0) return;
-        if (client === 'browser' && !lacksOwners) return;
-        if (this.#usesDefault) this.#warnOfDefault(pool);
-        else if (lacksOwners && !keyUse.hasSession) this.#warnOfMissing(pool, keyUse.missing);
+      warnAboutKey: (pool, lacksOwners) => {
+        if (keyUse === undefined || keyUse.hasSession) return;
+        if (lacksOwners) this.#warnOfMissing(pool, keyUse.missing);
       },
     };
-  }
-
-  #warnOfDefault(pool: CalledPool): void {
-    this.#warnOnce(
-      pool,
-      'unstable idempotency key',
-      `A caller's idempotency key depends on these request headers: ${this.#identifying.join(', ')}. ` +
-        'If one changes before a retry, as with a new cookie or a refreshed token, the side effects run twice. ' +
-        `Name a stable header or cookie, as in ${callerFlag} cookie:sid, or identify browser users with the service's option 'owner'.`,
-    );
   }
 
   #warnOfMissing(pool: CalledPool, missing: readonly string[]): void {

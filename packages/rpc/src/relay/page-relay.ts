@@ -119,7 +119,6 @@ export class PageRelay {
 
   /** @throws ApiError */
   #beginRun(parts: RunParts, requestBytes: number): RelayedRun {
-    const { pool, caller } = parts;
     const { id, token, named, tries } = parts.request;
     if (named !== undefined)
       throw invalid(
@@ -132,7 +131,6 @@ export class PageRelay {
     const pauses = new PausePolicy(request, {
       requestBytes,
       isSticky: this.#ownTicketsInARow >= stickyTickets,
-      hasUnstableScope: () => caller.hasUnstableScope && pool.client.survey.lacksOwners,
     });
     return new RelayedCall({ ...parts, request }, pauses);
   }

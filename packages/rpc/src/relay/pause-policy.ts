@@ -11,8 +11,6 @@ interface Surroundings {
   readonly requestBytes: number;
   /** Pages have recently found this relay with their first lookup. */
   readonly isSticky: boolean;
-  /** Whether the caller's idempotency keys can change with its next request. That is known once a server has answered. */
-  hasUnstableScope(): boolean;
 }
 
 /**
@@ -21,9 +19,6 @@ interface Surroundings {
  */
 export class PausePolicy {
   readonly routing: PageRouting;
-  readonly #surroundings: Surroundings;
-  /** Without a session, a journal opens only under the same scoped key. */
-  readonly #isJournalBoundToKey: boolean;
   readonly #isUnlikelyToBeFound: boolean;
   /** Positive while the call is small enough to be resent. */
   #spareBytes: number;
@@ -33,9 +28,7 @@ export class PausePolicy {
   #isIdle = false;
   #mayHaveRunSteps: boolean;
 
-  constructor({ roams, moved, resendBytes, journal, key, token }: ReadRequest, surroundings: Surroundings) {
-    this.#surroundings = surroundings;
-    this.#isJournalBoundToKey = token === undefined && Boolean(key);
+  constructor({ roams, moved, resendBytes, journal }: ReadRequest, surroundings: Surroundings) {
     this.#spareBytes = resendBytes ?? 0;
     this.#sizeBytes = surroundings.requestBytes;
     this.#isUnlikelyToBeFound = roams === true;
@@ -63,8 +56,7 @@ export class PausePolicy {
 
   termsOf(isStream: boolean): PauseTerms {
     const usualMs = isStream ? limitMs.stream : limitMs.call;
-    const mayLoseJournal = this.#isJournalBoundToKey && this.#surroundings.hasUnstableScope();
-    if (!this.#isIdle || this.#spareBytes <= 0 || mayLoseJournal)
+    if (!this.#isIdle || this.#spareBytes <= 0)
       return { limitMs: this.#isUnlikelyToBeFound ? limitMs.unlikely : usualMs };
     const waitMs = (ms: number): number => (this.#sizeBytes > maxSafeResendBytes ? limitMs.call : ms);
     // A page whose searches have failed still makes one lookup, to notice if routing has become sticky.
