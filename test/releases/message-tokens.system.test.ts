@@ -37,7 +37,7 @@ async function resume(
   onTestFinished(() => server.abort());
   const user = new PoolUser({ ...network, ...as('client') });
   onTestFinished(() => user.close());
-  return user.openSession('letters', { from, timeoutMs: 60_000 });
+  return user.openSession('letters', { from, source: false, timeoutMs: 60_000 });
 }
 
 const exchange = async (session: Session, state: string): Promise<string> =>

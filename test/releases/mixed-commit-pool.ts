@@ -99,7 +99,9 @@ export async function startPool(transport: Transport) {
     onTestFinished(() => user.close());
     const commitTimeoutMs = options.commits === false ? undefined : patienceMs;
     const limits = { timeoutMs: patienceMs, connectTimeoutMs: patienceMs, commitTimeoutMs };
-    const session = await user.openSession('letters', { commits: true, ...limits, ...options });
+    // Both versions then write and read the same tokens. 0.8.0 does not know the option.
+    const unbound = version === 'today' && { source: false as const };
+    const session = await user.openSession('letters', { commits: true, ...unbound, ...limits, ...options });
     onTestFinished(() => session.abort());
     return session;
   }

@@ -134,7 +134,7 @@ test.each([
   const user = new PoolUser(network);
   onTestFinished(() => user.close());
 
-  const session = await user.openSession('letters', { commits: true, from });
+  const session = await user.openSession('letters', { commits: true, from, source: false });
   expect([session.position, (await session.request('?')).text()]).toEqual([position, 'abc']);
 });
 

@@ -9,7 +9,8 @@ import { ask, echo, ignoreStalls } from './world.ts';
 describe('a token', () => {
   test('continues a session, also at a server that has seen a later state', async () => {
     const { open, warnings } = await startCommitPool();
-    const first = await open();
+    const source = 'letters';
+    const first = await open({ source });
     const beforeCommit = first.save();
     await first.request('a', { position: 1 });
     const token = first.save();
@@ -18,17 +19,17 @@ describe('a token', () => {
     expect(await ask(first, 'c')).toBe('abc');
     first.abort();
 
-    const second = await open({ from: `\uFEFF${token}\n` });
+    const second = await open({ from: `\uFEFF${token}\n`, source });
     expect([second.position, second.save()]).toEqual([1, token]);
     expect(await ask(second, 'B')).toBe('aB');
-    const third = await open({ from: beforeCommit });
+    const third = await open({ from: beforeCommit, source });
     expect([third.position, await ask(third, 'x')]).toEqual([undefined, 'x']);
     expect(warnings.has('state refused')).toBe(false);
   });
 
   test('outlasts a poison message, whose position is listed', async () => {
     const { open } = await startCommitPool();
-    const session = await open({ maxDeliveryAttempts: 2 });
+    const session = await open({ maxDeliveryAttempts: 2, source: 'letters' });
     const closed = new Promise<[SessionClosed, string]>((resolve) =>
       session.on('close', (event) => resolve([event, session.save()])),
     );
@@ -38,7 +39,7 @@ describe('a token', () => {
     expect(
       undelivered.map((message) => Object.keys(message).includes('position') && message.position),
     ).toEqual(['second', false]);
-    const resumed = await open({ from: token });
+    const resumed = await open({ from: token, source: 'letters' });
     expect([resumed.position, await ask(resumed, 'c')]).toEqual(['first', 'ac']);
   });
 
@@ -54,10 +55,10 @@ describe('a token', () => {
         for await (const message of served) await served.commit(message, { state });
       },
     });
-    const session = await open();
+    const session = await open({ source: false });
     await session.send('a', { position: 0 });
     await session.close();
-    const resumed = await open({ from: session.save() });
+    const resumed = await open({ from: session.save(), source: false });
     await resumed.request('b');
     expect([resumed.position, restored]).toEqual([0, [undefined, state?.length]]);
   });

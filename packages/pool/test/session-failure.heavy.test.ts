@@ -33,7 +33,7 @@ async function readAll(session: Session, texts: string[] = []): Promise<void> {
 test('earlier commits count, later ones do not, and no message is delivered again', async () => {
   const mayFail = deferred();
   const { open, read } = await startFailingPool(mayFail.promise);
-  const session = await open();
+  const session = await open({ source: 'letters' });
   const closed = once(session, 'close');
   await session.send('a', { position: 1 });
   await session.send('!', { position: 2 });
@@ -49,7 +49,7 @@ test('earlier commits count, later ones do not, and no message is delivered agai
   expect(await closed).toMatchObject([{ code: 'session-failed', failure, undelivered: [{ position: 2 }] }]);
   expect([read, replies, session.state.failovers]).toEqual([['a', '!'], ['a'], 0]);
 
-  const resumed = await open({ from: session.save() });
+  const resumed = await open({ from: session.save(), source: 'letters' });
   expect([resumed.position, await ask(resumed, 'B')]).toEqual([1, 'aB']);
 });
 

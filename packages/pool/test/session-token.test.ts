@@ -4,7 +4,7 @@ import { maxCookieBytes } from '@rserpool/pool-engine';
 import { poolHandle, textBytes } from '@rserpool/wire';
 import { expect, test } from 'vitest';
 import { decodeToken, encodeToken, maxPositionLength } from '../src/pool-user/session-token.ts';
-import { sourceDigestAt } from '../src/pool-user/token-source.ts';
+import { sourceDigestToSave } from '../src/pool-user/token-source.ts';
 
 const rows = poolHandle('rows');
 const example = 'c1.vFHp5l154ck.NDAw.dG90YWw9Nw.AZqYOrhIFOK';
@@ -26,7 +26,7 @@ test('a token of version 2 opens', () => {
   const content = {
     cookie: textBytes('total=7'),
     position: 400,
-    sourceDigest: sourceDigestAt(400, 'export-1'),
+    sourceDigest: sourceDigestToSave(400, 'export-1'),
   };
   expect(decodeToken(boundExample, rows)).toEqual(content);
   expect(encodeToken(content, rows)).toBe(boundExample);
@@ -49,7 +49,7 @@ test('the largest token opens', () => {
   const saved = {
     cookie: new Uint8Array(maxCookieBytes),
     position: '\0'.repeat(maxPositionLength),
-    sourceDigest: sourceDigestAt(0, 'export-1'),
+    sourceDigest: sourceDigestToSave(0, 'export-1'),
   };
   const token = encodeToken(saved, rows);
   expect(token).toHaveLength(120_177);

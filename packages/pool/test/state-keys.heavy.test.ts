@@ -17,14 +17,14 @@ const cookieOf = (token: string): Buffer => Buffer.from(token.split('.')[3] ?? '
 
 /** A token whose state is the secret. */
 async function tokenOf(options: ElementOptions, session: SessionOptions = {}): Promise<string> {
-  const upload = await (await startPool(options)).open(session);
+  const upload = await (await startPool(options)).open({ source: false, ...session });
   await upload.send(secret, { position: 7 });
   await upload.close();
   return upload.save();
 }
 
 async function stateAfterResuming(from: string, options: ElementOptions): Promise<string> {
-  const session = await (await startPool(options)).open({ from });
+  const session = await (await startPool(options)).open({ from, source: false });
   return (await session.request('.')).text();
 }
 
@@ -32,7 +32,7 @@ async function stateAfterResuming(from: string, options: ElementOptions): Promis
 async function refusalOf(from: string, options: ElementOptions): Promise<string | undefined> {
   const { open, warnings } = await startPool(options);
   const opening = new AbortController();
-  const outcome = open({ from, signal: opening.signal }).then(
+  const outcome = open({ from, source: false, signal: opening.signal }).then(
     () => 'opened',
     () => 'not opened',
   );
@@ -63,7 +63,7 @@ describe('a state is encrypted', () => {
 
   test('with the first key of a list, also if it was restored with another', async () => {
     const from = await tokenOf({ key });
-    const session = await (await startPool({ key: `${otherKey},${key}` })).open({ from });
+    const session = await (await startPool({ key: `${otherKey},${key}` })).open({ from, source: false });
     expect(await stateAfterResuming(session.save(), { key: otherKey })).toBe(`${secret}.`);
   });
 });

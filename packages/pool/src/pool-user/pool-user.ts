@@ -285,7 +285,8 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
    * Opens a session with a pool, and resolves when a server is connected. An unknown pool is an error at once, unless `waitForPool`,
    * `deadlineMs` or `signal` is set.
    * @throws `RSerPoolError` with the code `no-element` if no server accepts a connection within `timeoutMs`, or at once if no server
-   * has commits; `state-refused` for a token in `from` that cannot be used; or any code of {@link resolve}.
+   * has commits; `state-refused` for a token in `from` that cannot be used; `invalid-argument` if that token has a position but no
+   * source, and the option `source` is absent; or any code of {@link resolve}.
    * @example
    * ```ts
    * import { PoolUser } from 'rserpool';

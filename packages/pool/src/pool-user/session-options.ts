@@ -48,13 +48,16 @@ export interface SessionOptions extends OrUndefined<
   /**
    * With `commits`: continues the session of this token, from `session.save()`. The servers need the option `resumable`. The session opens
    * only when one of them has accepted its state. Opening fails with `state-refused`: at once if the token is empty, damaged, or of another
-   * pool or `source`, and after `timeoutMs` if servers refuse its state. Default: a new session.
+   * pool or `source`, and after `timeoutMs` if servers refuse its state. A token with a position needs the option `source`.
+   * Default: a new session.
    */
   readonly from?: string | undefined;
   /**
    * With `commits`: binds the session's tokens to what it sends, such as a hash of the file. `from` then accepts only a token that was saved
    * with the same `source`, so that a position is never applied to another file. For a file that grows, pass a function that gets a
-   * position, and returns a hash of the part before it; `save` and `from` call it. Default: none, and `from` accepts only tokens without one.
+   * position, and returns a hash of the part before it; `save` and `from` call it. `false` checks nothing: pass it if the positions fit
+   * any input, or to continue a token that was saved without a source. Default: none, so `save` and `from` fail with `invalid-argument` for a
+   * token with a position.
    */
   readonly source?: SessionSource | undefined;
   /**
@@ -112,7 +115,7 @@ const noTokensText = "only a session with commits has tokens. Remove this option
 export function checkCommitOptions({ commits, commitTimeoutMs, from, resend, source }: SessionOptions): void {
   if (commits === false) {
     if (from !== undefined) throw misplacedOption('from', noTokensText);
-    if (source !== undefined) throw misplacedOption('source', noTokensText);
+    if (source !== undefined && source !== false) throw misplacedOption('source', noTokensText);
     if (commitTimeoutMs === undefined) return;
     throw misplacedOption(
       'commitTimeoutMs',
@@ -131,7 +134,8 @@ export interface SessionSendOptions extends SendOptions {
   /**
    * With `commits`: where to continue in your own source once this message is committed, such as the next line number or offset. It is a
    * finite number, or a string of up to 4,096 characters. The commit makes it `session.position`; it is never sent. Give every message from
-   * the source a position, since a resumed client would send the others again. Default: the commit leaves the position as it is.
+   * the source a position, since a resumed client would send the others again. To save a position in a token, the session needs the
+   * option `source`. Default: the commit leaves the position as it is.
    */
   readonly position?: SessionPosition | undefined;
 }

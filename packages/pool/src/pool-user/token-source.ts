@@ -7,38 +7,66 @@ import type { TokenContent } from './session-token.ts';
 
 /**
  * Identifies what a client sends, such as a hash of its file. For a source that grows, it is a function that identifies the part up to
- * a position, which is undefined while no message with a position is committed.
+ * a position, which is undefined while no message with a position is committed. `false` says that positions depend on no source,
+ * so nothing is checked.
  */
-export type SessionSource = string | ((position: SessionPosition | undefined) => string);
+export type SessionSource = string | false | ((position: SessionPosition | undefined) => string);
 
 const isFingerprint = (value: unknown): value is string => typeof value === 'string' && value !== '';
 
 export const sourceCheck = check(
-  'a non-empty string, such as a hash of the file in hex, or a function that returns one',
-  (value) => isFingerprint(value) || typeof value === 'function',
+  'a non-empty string, such as a hash of the file in hex, a function that returns one, or false',
+  (value) => isFingerprint(value) || typeof value === 'function' || value === false,
 );
 
-/** What a token with this position stores of its source. @throws RSerPoolError invalid-argument, or what the function throws */
-export function sourceDigestAt(
+const missingSourceText =
+  "the token has a position, but the session has no 'source', so resuming with another file would skip its first messages. Pass 'source' to openSession, such as a hash of the file. Pass 'source: false' to continue a token that was saved without a source, or if the positions fit any input";
+
+/**
+ * What a token with this position stores of its source.
+ * @throws RSerPoolError invalid-argument, also for a position without the option `source`; or what the function throws
+ */
+export function sourceDigestToSave(
   position: SessionPosition | undefined,
   source: SessionSource | undefined,
 ): string | undefined {
-  if (source === undefined) return undefined;
+  requireSource('save', position, source);
+  return sourceDigestAt(position, source);
+}
+
+/**
+ * @throws RSerPoolError state-refused unless the token was saved with this source, or both have none; invalid-argument if the token has a
+ * position and no source, and the option `source` is absent
+ */
+export function checkSource(token: TokenContent, source: SessionSource | undefined): void {
+  if (token.sourceDigest !== sourceDigestAt(token.position, source))
+    throw new RSerPoolError(ErrorCode.stateRefused, `from: ${mismatchText(token, source)}`);
+  requireSource('from', token.position, source);
+}
+
+function requireSource(
+  what: 'save' | 'from',
+  position: SessionPosition | undefined,
+  source: SessionSource | undefined,
+): void {
+  if (position !== undefined && source === undefined)
+    throw new RSerPoolError(ErrorCode.invalidArgument, `${what}: ${missingSourceText}`);
+}
+
+function sourceDigestAt(
+  position: SessionPosition | undefined,
+  source: SessionSource | undefined,
+): string | undefined {
+  if (source === undefined || source === false) return undefined;
   const fingerprint: unknown = typeof source === 'function' ? source(position) : source;
   if (isFingerprint(fingerprint)) return digest(fingerprint);
   throw wrongArgument("result of 'source'", 'a non-empty string', fingerprint);
 }
 
-/** @throws RSerPoolError state-refused unless the token was saved with this source, or both have none */
-export function checkSource(token: TokenContent, source: SessionSource | undefined): void {
-  if (token.sourceDigest === sourceDigestAt(token.position, source)) return;
-  throw new RSerPoolError(ErrorCode.stateRefused, `from: ${mismatchText(token, source)}`);
-}
-
 function mismatchText({ sourceDigest }: TokenContent, source: SessionSource | undefined): string {
-  if (source === undefined)
-    return "the token is bound to a source, but 'source' is missing; pass the same 'source' as when it was saved";
+  if (source === undefined || source === false)
+    return `the token is bound to a source, but 'source' is ${source ?? 'missing'}; pass the same 'source' as when it was saved`;
   if (sourceDigest === undefined)
-    return "the token was saved without 'source', so it may belong to another one; continue its session without that option, or delete the token to send this source from its start";
+    return "the token was saved without a source, so it may belong to another one; continue its session with 'source: false', or delete the token to send this source from its start";
   return 'the token belongs to another source, so continuing at its position would skip messages; restore that source, or delete the token to send this one from its start';
 }

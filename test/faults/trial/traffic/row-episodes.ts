@@ -1,4 +1,5 @@
 // Feeds: lists of rows that one session with commits delivers, over as many lives of its client as that takes.
+import { hash } from 'node:crypto';
 import type { PoolUser } from 'rserpool';
 import type { Draw } from '../draw.ts';
 import { nowMs } from '../events.ts';
@@ -30,6 +31,7 @@ export function feedEpisode(user: PoolUser, feed: Feed, report: (what: Report) =
     const session = await user.openSession(rowPool, {
       commits: true,
       from: feed.checkpoint?.token,
+      source: hash('sha256', rows.join('\n')),
       maxQueuedMessages: draw.oneOf([maxBatchRows - 5, 100, 1_000]), // with the first, the timer ends each batch
       timeoutMs: Infinity,
       waitForPool: true, // registrars return empty from their outage
