@@ -34,9 +34,12 @@ export class CallLosses {
     if (this.counts.recent > 0) this.#lostAtMs = client.options.host.nowMs();
   }
 
-  /** The call's next server has to show that it was running at this time. */
-  get lostAtMs(): number {
-    return this.#lostAtMs;
+  /**
+   * The call's next server has to show that it was running at this time: that of the last loss, or the end of the pause after it. Otherwise
+   * the call could go to a server that a culprit has just killed, and lose it without having run there.
+   */
+  get resumesAtMs(): number {
+    return this.counts.isSuspect ? Math.max(this.#lostAtMs, this.quarantine.pauseEndsAtMs) : this.#lostAtMs;
   }
 
   /** Defined once a try has failed with `gave-up`. Further ones fail in the same way. */

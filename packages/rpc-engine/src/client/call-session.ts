@@ -313,8 +313,8 @@ export class CallSession implements CallOwner {
     return isOnProbation && this.#calls.awaitsAnswer;
   }
 
-  #hasOutlivedLoss(link: ServerLink, { lostAtMs }: PendingCall): boolean {
-    return lostAtMs === undefined || link.isAliveSince(lostAtMs, this);
+  #hasOutlivedLoss(link: ServerLink, { resumesAtMs }: PendingCall): boolean {
+    return resumesAtMs === undefined || link.isAliveSince(resumesAtMs, this);
   }
 
   /** Whatever has brought the session to the spared server, its suspect is not sent there. The search keeps it from going home again. */

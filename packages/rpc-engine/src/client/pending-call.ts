@@ -225,8 +225,8 @@ export class PendingCall implements CallHandle {
     return counts?.total === 0 ? undefined : counts;
   }
 
-  get lostAtMs(): number | undefined {
-    return this.#serverLosses?.lostAtMs;
+  get resumesAtMs(): number | undefined {
+    return this.#serverLosses?.resumesAtMs;
   }
 
   /** Defined while it may be what kills its servers. */

@@ -1,6 +1,7 @@
 // Whatever kills the servers, innocent calls and subscriptions must not fail. test/simulation/worlds/poison has the same in virtual time.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import pLimit from 'p-limit';
 import type { CliProcess } from '@rserpool/testkit/cli-process';
 import { Lan } from '@rserpool/testkit/lan';
 import type { PoisonClientName } from '../../../../packages/testkit/src/failure-table/poison-table.ts';
@@ -33,6 +34,8 @@ const restartMs = 1_000;
 const subscriptionAgeMs = 65_000;
 /** Longer than a pause and the wait for another server. */
 const watchMs = 25_000;
+/** Rows that restart their servers at the same time would starve each other, and a restart would take far longer than `restartMs`. */
+const oneCulpritAtATime = pLimit(1);
 
 /** One row's processes, in a network namespace of their own. */
 export class InnocentSite {
@@ -106,8 +109,10 @@ export class InnocentSite {
       program: join(this.#folder, 'client.mjs'),
     });
     await sleep(subscriptionAgeMs);
-    culprit.input('poison\n');
-    const { result } = (await culprit.event('poison')) as unknown as Outcome;
+    const { result } = await oneCulpritAtATime(async () => {
+      culprit.input('poison\n');
+      return (await culprit.event('poison')) as unknown as Outcome;
+    });
     const problems = result === 'gave-up' ? [] : [`expected gave-up, got ${result}`];
     return servers.some((server) => !this.#ended.has(server))
       ? problems

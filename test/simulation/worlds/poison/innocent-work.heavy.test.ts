@@ -3,12 +3,12 @@ import { expect, test } from 'vitest';
 import { PoisonedPool, endOf, readAll, retrying, watch } from './poisoned-pool.ts';
 
 /** @returns what the event has returned, and the codes of the innocent work that has failed */
-function besideInnocents<Result>(pool: PoisonedPool, event: () => Promise<Result>) {
+function besideInnocents<Result>(pool: PoisonedPool, event: () => Promise<Result>, subscriptionCount = 300) {
   return pool.play(async () => {
     const { session } = pool.connect();
     const failures: string[] = [];
     const phase = { isOver: false };
-    const subscriptions = Array.from({ length: 300 }, () => watch(readAll(session().events())));
+    const subscriptions = Array.from({ length: subscriptionCount }, () => watch(readAll(session().events())));
     const callers = Array.from({ length: 30 }, async (_, index) => {
       await pool.sleep(index * 33);
       while (!phase.isOver) failures.push(await endOf(session().work()));
@@ -34,6 +34,17 @@ test.each<[string, (pool: PoisonedPool) => Promise<unknown>]>([
   const seen = await besideInnocents(pool, () => endOf(poison(pool)));
   expect(seen).toEqual({ result: 'gave-up', failures: [] });
   expect([pool.victims.length, pool.untouched.length]).toEqual([5, 1]);
+});
+
+test('calls that end their pause while a server is dying do not lose that server', async () => {
+  const failures: string[] = [];
+  for (let seed = 1; seed <= 20; seed++) {
+    const pool = new PoisonedPool({ seed, dyingMs: 1_000 });
+    const seen = await besideInnocents(pool, () => endOf(pool.connect().session().kill(0)), 0);
+    expect(seen.result).toBe('gave-up');
+    failures.push(...seen.failures);
+  }
+  expect(failures).toEqual([]);
 });
 
 // The culprit and its neighbours then wait for the same server, so the first pauses do not separate them.

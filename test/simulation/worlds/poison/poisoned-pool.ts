@@ -63,6 +63,8 @@ export interface PoolOptions {
   readonly servers?: number;
   /** Infinity: never. */
   readonly restartMs?: number;
+  /** For how long a server hangs before it exits, when a call kills it. Its clients notice the death only then. */
+  readonly dyingMs?: number;
   /** If false, the servers serve an object. */
   readonly hasState?: boolean;
 }
@@ -89,13 +91,15 @@ export class PoisonedPool {
   /** The servers that calls have killed, in order. */
   readonly victims: string[] = [];
   readonly #restartMs: number;
+  readonly #dyingMs: number;
   readonly #hasState: boolean;
   #users = 0;
 
-  constructor({ seed = 1, servers = 3, restartMs = 1_000, hasState = true }: PoolOptions = {}) {
+  constructor({ seed = 1, servers = 3, restartMs = 1_000, dyingMs = 0, hasState = true }: PoolOptions = {}) {
     this.world = new PoolWorld({ seed, fidelity: 'typed' });
     this.names = Array.from({ length: servers }, (_, index) => `e${index}`);
     this.#restartMs = restartMs;
+    this.#dyingMs = dyingMs;
     this.#hasState = hasState;
     this.world.startRegistrar('r', { registrarId: 1, peers: [] });
     for (const name of this.names) this.start(name);
@@ -110,7 +114,7 @@ export class PoisonedPool {
   start(name: string): void {
     const crash = (): Promise<never> => {
       if (this.world.process(name) === element) this.victims.push(name);
-      this.kill(name);
+      this.#die(name);
       return new Promise(() => undefined);
     };
     const onRun = (method: string): void => void this.runs.push(method);
@@ -128,6 +132,15 @@ export class PoisonedPool {
     if (this.world.process(name) === undefined) return;
     this.world.kill(name, 'process');
     if (this.#restartMs < Infinity) this.world.clock.setTimer(this.#restartMs, () => this.start(name));
+  }
+
+  #die(name: string): void {
+    if (this.#dyingMs === 0) {
+      this.kill(name);
+      return;
+    }
+    this.world.suspend(name);
+    this.world.clock.setTimer(this.#dyingMs, () => this.kill(name));
   }
 
   drain(name: string): void {
