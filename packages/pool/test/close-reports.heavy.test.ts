@@ -7,7 +7,7 @@ import { RSerPoolError, silent } from '../src/index.ts';
 import type { PoolUserOptions, ServedSession, Session, SessionOptions } from '../src/index.ts';
 import { never } from '../src/waiting.ts';
 import { keysOf, startCommitPool, textOf } from './commit-pool.ts';
-import { ask, newUser, startElement, startRegistrar } from './world.ts';
+import { ask, ignoreStalls, newUser, startElement, startRegistrar } from './world.ts';
 
 const textsOf = ({ undelivered }: Pick<RSerPoolError, 'undelivered'>): string[] =>
   undelivered.map(({ data }) => textOf(data));
@@ -40,6 +40,7 @@ describe.each([true, false])('with commits: %s', (commits) => {
     }
     return { user, open, strand };
   }
+  /** The deadline also limits the opening, so its tests ignore stalls. */
   const failsSoon = { deadlineMs: 300 };
 
   test('close rejects with the messages and the cause, each time', async () => {
@@ -65,6 +66,7 @@ describe.each([true, false])('with commits: %s', (commits) => {
 
   describe.each(['send', 'request'] as const)('after %s has rejected with the end', (method) => {
     async function startFailed() {
+      ignoreStalls();
       const { user, open, strand } = await startPool();
       const session = await open(failsSoon);
       await Promise.all([once(session, 'close'), strand(session)]);
@@ -135,6 +137,7 @@ describe.each([true, false])('with commits: %s', (commits) => {
   });
 
   test('a client reports open sessions and failed ones, and releases everything', async () => {
+    ignoreStalls();
     const { user, open, strand } = await startPool();
     const [failed, waiting] = [await open(failsSoon), await open()];
     await Promise.all([once(failed, 'close'), strand(failed, waiting)]);
@@ -144,6 +147,7 @@ describe.each([true, false])('with commits: %s', (commits) => {
   });
 
   test('a client lists the messages of eight sessions, and counts the others', async () => {
+    ignoreStalls();
     const { user, open, strand } = await startPool();
     const sessions = await Promise.all(Array.from({ length: 11 }, () => open(failsSoon)));
     const ended: Session[] = [];

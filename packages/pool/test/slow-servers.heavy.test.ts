@@ -53,7 +53,8 @@ test('slow servers get new sessions only while no server is healthy, and sick on
   });
   expect(await serversOfNewSessions(registrar)).toEqual(['b:x']);
   await b.stall();
-  expect(await serversOfNewSessions(registrar)).toEqual(['a:x', 'b:x']);
+  // The slow servers' own lookups also advance the registrar's round robin, so six sessions can all get the same server.
+  await until(async () => expect(await serversOfNewSessions(registrar)).toEqual(['a:x', 'b:x']));
   await b.sayNo();
   expect(await serversOfNewSessions(registrar)).toEqual(['a:x']);
   await b.recover();
