@@ -18,9 +18,7 @@ test('a gateway that forwards a login without --caller-header exits before it li
   );
   expect(stderr).toContain('--caller-header is required');
   expect(stderr).toContain('the side effects can run twice');
-  expect(stderr).toContain(
-    'such as --caller-header cookie:sid, or --caller-header Authorization if tokens are not refreshed',
-  );
-  expect(stderr).toContain('pass --caller-header Cookie --caller-header Authorization.');
+  expect(stderr).toContain('may identify users: Cookie, Authorization.');
+  expect(stderr).toContain("name the header, or cookie:NAME, that has the user's login");
   expect([code, stdout]).toEqual([2, '']);
 });

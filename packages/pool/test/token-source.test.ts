@@ -31,7 +31,7 @@ test.each<[SessionSource, SessionSource | undefined, string]>([
 });
 
 const missingSource = (what: string): RegExp =>
-  new RegExp(`invalid-argument] ${what}: .*a hash of the file.*'source: false'`);
+  new RegExp(`invalid-argument] ${what}: (?=.*a hash of the file).*'source: false'`);
 
 test.each([0, 2, ''])('the position %j is not saved without a source', async (position) => {
   const session = await (await startCommitPool()).open();

@@ -152,9 +152,8 @@ function callersOf({ forwardHeaders = [], callerHeaders = [] }: CallerOptions): 
   if (userHeaders.length === 0 || callerHeaders.length > 0) return callers;
   throw invalid(
     `--caller-header is required, because the gateway forwards headers that may identify users: ${userHeaders.join(', ')}. ` +
-      "It keeps one user's idempotency keys apart from another's. If its value changes before a retry, the side effects can run twice. " +
-      'Name a header or cookie that identifies a user and stays the same in a retry, such as --caller-header cookie:sid, ' +
-      'or --caller-header Authorization if tokens are not refreshed. ' +
-      `To keep the keys of a gateway that ran without the flag, pass ${userHeaders.map((name) => `--caller-header ${name}`).join(' ')}.`,
+      "It keeps users' idempotency keys apart, so name the header, or cookie:NAME, that has the user's login. " +
+      'Its value must stay the same in a retry, or the side effects can run twice. ' +
+      'To keep the keys of a gateway that ran without the flag, name all of those headers.',
   );
 }

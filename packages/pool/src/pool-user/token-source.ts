@@ -19,8 +19,10 @@ export const sourceCheck = check(
   (value) => isFingerprint(value) || typeof value === 'function' || value === false,
 );
 
-const missingSourceText =
-  "the token has a position, but the session has no 'source', so resuming with another file would skip its first messages. Pass 'source' to openSession, such as a hash of the file. Pass 'source: false' to continue a token that was saved without a source, or if the positions fit any input";
+const missingSourceTexts = {
+  save: "a token with a position needs the option 'source', or it could skip the first messages of another file. Pass openSession a hash of the file as 'source', or 'source: false' if the positions fit any input",
+  from: "the token has a position but no source, so it could skip the first messages of another file. If its upload is unfinished, continue it with 'source: false', and delete the token when it ends. Otherwise delete the token now, and pass a hash of the file as 'source'",
+};
 
 /**
  * What a token with this position stores of its source.
@@ -50,7 +52,7 @@ function requireSource(
   source: SessionSource | undefined,
 ): void {
   if (position !== undefined && source === undefined)
-    throw new RSerPoolError(ErrorCode.invalidArgument, `${what}: ${missingSourceText}`);
+    throw new RSerPoolError(ErrorCode.invalidArgument, `${what}: ${missingSourceTexts[what]}`);
 }
 
 function sourceDigestAt(

@@ -26,7 +26,8 @@ export interface ConnectOptions extends PoolUserOptions {
    */
   readonly timeoutMs?: number | undefined;
   /**
-   * If a server with pending calls sends nothing for this time, the calls fail over to another server, which gets more time. A server
+   * If a server with pending calls sends nothing for this time, the calls fail over to another server. A server with a call that has lost
+   * n servers gets n + 1 times as long, so the client's other calls there can time out first. A server
    * sends heartbeats during slow calls, unless a handler blocks its event loop. So keep this value above the longest such block, and
    * `timing.heartbeatTimeoutMs` at four times that block. Lower this value to detect a dead host sooner. Default: 5,000.
    */
