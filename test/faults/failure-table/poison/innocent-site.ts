@@ -1,7 +1,7 @@
 // Whatever kills the servers, innocent calls and subscriptions must not fail. test/simulation/worlds/poison has the same in virtual time.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import pLimit from 'p-limit';
+import type { LimitFunction } from 'p-limit';
 import type { CliProcess } from '@rserpool/testkit/cli-process';
 import { Lan } from '@rserpool/testkit/lan';
 import type { PoisonClientName } from '../../../../packages/testkit/src/failure-table/poison-table.ts';
@@ -30,12 +30,12 @@ export const innocentRows: readonly InnocentRow[] = [
 ];
 
 const restartMs = 1_000;
+/** Enough for the last server to take over all calls and subscriptions. */
+const failoverMs = 5_000;
 /** Only a subscription of this age is sure to stay one loss behind a culprit. */
 const subscriptionAgeMs = 65_000;
 /** Longer than a pause and the wait for another server. */
 const watchMs = 25_000;
-/** Rows that restart their servers at the same time would starve each other, and a restart would take far longer than `restartMs`. */
-const oneCulpritAtATime = pLimit(1);
 
 /** One row's processes, in a network namespace of their own. */
 export class InnocentSite {
@@ -43,6 +43,7 @@ export class InnocentSite {
   readonly #machine = this.#lan.machine(1);
   readonly #event: Event;
   readonly #folder: string;
+  readonly #alone: LimitFunction;
   readonly #environment: Readonly<Record<string, string>>;
   /** Resolve when the first, or the latest, server of each place is registered. */
   readonly #servers: Promise<CliProcess>[] = [];
@@ -50,11 +51,20 @@ export class InnocentSite {
   #restarts = true;
   #deathsAtClose: number | undefined;
 
-  /** @param folder has the compiled programs */
-  constructor({ event }: InnocentRow, folder: string, environment: Readonly<Record<string, string>>) {
+  /**
+   * @param folder has the compiled programs
+   * @param alone runs an event while no other row starts processes. Otherwise a restart would take far longer than `restartMs`.
+   */
+  constructor(
+    { event }: InnocentRow,
+    folder: string,
+    environment: Readonly<Record<string, string>>,
+    alone: LimitFunction,
+  ) {
+    this.#alone = alone;
     this.#event = event;
     this.#folder = folder;
-    // The culprit kills at once. With a delay, a few in a hundred runs have an innocent call that shares all five of its losses.
+    // The culprit kills at once. With a delay, an innocent call would more often share all five of its losses.
     this.#environment = { ...environment, DEATH: 'exit', DEATH_DELAY_MS: '0' };
   }
 
@@ -71,8 +81,11 @@ export class InnocentSite {
 
   /** @returns the problems */
   async check(): Promise<string[]> {
-    const innocents = this.#run('innocents.mjs');
-    await innocents.event('ready');
+    const innocents = await this.#alone(async () => {
+      const started = this.#run('innocents.mjs');
+      await started.event('ready');
+      return started;
+    });
     const problems = await this.#strike(this.#event);
     await sleep(watchMs);
     innocents.input('end\n');
@@ -91,17 +104,24 @@ export class InnocentSite {
   async #strike(event: Event): Promise<string[]> {
     const servers = await Promise.all(this.#servers);
     if (event.kind === 'poison') return this.#poison(event.client, servers);
-    if (event.kind === 'two die') {
-      this.#restarts = false;
-      for (const server of servers.slice(0, 2)) server.kill('SIGKILL');
-      return [];
-    }
+    await this.#alone(() =>
+      event.kind === 'two die' ? this.#killTwo(servers) : this.#deploy(event.signal, servers),
+    );
+    return [];
+  }
+
+  async #killTwo(servers: readonly CliProcess[]): Promise<void> {
+    this.#restarts = false;
+    for (const server of servers.slice(0, 2)) server.kill('SIGKILL');
+    await sleep(failoverMs);
+  }
+
+  async #deploy(signal: NodeJS.Signals, servers: readonly CliProcess[]): Promise<void> {
     for (const [place, server] of servers.entries()) {
-      server.kill(event.signal);
+      server.kill(signal);
       await server.end();
       await this.#servers[place];
     }
-    return [];
   }
 
   async #poison(client: PoisonClientName, servers: readonly CliProcess[]): Promise<string[]> {
@@ -109,7 +129,7 @@ export class InnocentSite {
       program: join(this.#folder, 'client.mjs'),
     });
     await sleep(subscriptionAgeMs);
-    const { result } = await oneCulpritAtATime(async () => {
+    const { result } = await this.#alone(async () => {
       culprit.input('poison\n');
       return (await culprit.event('poison')) as unknown as Outcome;
     });

@@ -44,7 +44,9 @@ execFileSync('prlimit', [`--pid=${process.pid}`, '--core=0']); // an exhausted h
 
 async function run(row: PoisonRow | InnocentRow): Promise<void> {
   const site =
-    'event' in row ? new InnocentSite(row, folder, environment) : new PoisonSite(row, folder, environment);
+    'event' in row
+      ? new InnocentSite(row, folder, environment, oneAtATime)
+      : new PoisonSite(row, folder, environment);
   const problems = await oneAtATime(() => site.open())
     .then(() => site.check())
     .catch((error: unknown) => [String(error)]);
