@@ -29,7 +29,7 @@ export { MemoryBudget } from './memory-budget.ts';
 export type { InputBudgets } from './memory-budget.ts';
 export type { HolderParts, StoredValue, StorePort, StoreResult } from './named/holder-parts.ts';
 export { NamedCall } from './named/named-call.ts';
-export type { CallTry } from './named/named-call.ts';
+export type { CallTry, MissedCalls } from './named/call-try.ts';
 export { abandonMethod, isHolderMethod, sessionIdMeta, unfinishedMethod } from './named/named-protocol.ts';
 export { closeCalls, NamedSession } from './named/named-session.ts';
 export type { FoundCall, UpkeepCall } from './named/upkeep-call.ts';

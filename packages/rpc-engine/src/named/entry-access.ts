@@ -9,6 +9,8 @@ import type { SessionEntry } from './session-entry.ts';
 
 const operationTimeoutMs = 3_000;
 const retryDelayMs = { min: 10, max: 500 };
+/** By how much the clocks of holders may differ. */
+const maxClockSkewMs = 1_000;
 
 const unreadable = {
   damaged: "the session's entry in the store is damaged. Restore it from a backup, or delete it there.",
@@ -46,6 +48,8 @@ export class EntryAccess {
    * - `lasting`: so many calls have ended since that the entry cannot tell.
    */
   #doubt: Doubt = 'none';
+  /** Defined if another try may end the call. It is not among the session's first `checkedCalls` ended calls. */
+  #watched: { readonly id: string; readonly sinceMs: number; checkedCalls: number } | undefined;
 
   constructor(parts: HolderParts, sessionId: string, owner: AccessOwner) {
     this.#parts = parts;
@@ -66,9 +70,25 @@ export class EntryAccess {
     return this.#doubt;
   }
 
+  /** The entry has forgotten calls that no read has checked, and the watched call may be one of them. */
+  get hasMissedCalls(): boolean {
+    if (this.#watched === undefined) return false;
+    const [{ checkedCalls, sinceMs }, { endedCount, forgottenAtMs = 0 }] = [this.#watched, this.entry];
+    return endedCount - checkedCalls > maxEndedCalls && forgottenAtMs + maxClockSkewMs > sinceMs;
+  }
+
   get obstacle(): string | undefined {
     if (this.#outage !== undefined) return `the store has failed: ${this.#outage.text}`;
     return this.isBusy ? 'the store has not answered' : undefined;
+  }
+
+  /**
+   * From now on, each read looks for this call among the ended ones.
+   * @param earlierCalls so many had ended before it began
+   * @param sinceMs it began no sooner, on the wall clock
+   */
+  watchCall(id: string, earlierCalls: number, sinceMs = -Infinity): void {
+    this.#watched = { id, sinceMs, checkedCalls: earlierCalls };
   }
 
   read(onRead: () => void): void {
@@ -140,10 +160,18 @@ export class EntryAccess {
           this.#doubt = entry.endedCount - this.entry.endedCount > maxEndedCalls ? 'lasting' : 'none';
         this.entry = entry;
         this.#tag = tag;
+        this.#checkEndedCalls();
         onRead();
       },
       () => this.#get(onRead),
     );
+  }
+
+  #checkEndedCalls(): void {
+    const [watched, { ended, endedCount }] = [this.#watched, this.entry];
+    if (watched === undefined) return;
+    if (endedCount < watched.checkedCalls) watched.checkedCalls = 0; // the application has removed the entry since
+    if (!this.hasMissedCalls && !ended.some(({ id }) => id === watched.id)) watched.checkedCalls = endedCount;
   }
 
   #operate<Value>(

@@ -6,6 +6,7 @@ import type { PendingCall } from '../client/pending-call.ts';
 import { graceMs } from '../server/client-link.ts';
 import { maxRememberedKeys } from '../server/finished-keys.ts';
 import { fromBase64 } from '../value-notes.ts';
+import type { CallTry, MissedCalls } from './call-try.ts';
 import type { EntryChange } from './entry-access.ts';
 import { blockedIn, leftInConflict, outcomeOf, refusedMove } from './named-failures.ts';
 import type { OpenedAnswer } from './named-protocol.ts';
@@ -13,7 +14,7 @@ import { NamedRun } from './named-run.ts';
 import type { RunEnd, RunOwner } from './named-run.ts';
 import { endOf, nextMove } from './next-move.ts';
 import type { Move, Standing } from './next-move.ts';
-import { isLive, leaseMs, withEnded, withOpenDropped } from './session-entry.ts';
+import { isLive, leaseMs, withEnded, withOpenDropped, withTurn } from './session-entry.ts';
 import type { EndedCall, OpenCall, SessionEntry } from './session-entry.ts';
 import { StoreCall } from './store-call.ts';
 import type { CallHome } from './store-call.ts';
@@ -22,31 +23,6 @@ import type { CallHome } from './store-call.ts';
 const pollMs = { next: { min: 5, max: 50 }, others: { min: 10, max: 250 } };
 /** Giving up would discard the outcomes of running steps. */
 const stepsPatienceMs = 30_000;
-/** By how much the clocks of holders may differ. */
-const maxClockSkewMs = 1_000;
-
-/** One try of a call, at one holder. */
-export interface CallTry {
-  /** The same for all tries. */
-  readonly caller: string;
-  /** Earlier tries, any of which may have reached the store. */
-  readonly tries: number;
-  /** The time since the first one. */
-  readonly ageMs: number;
-  /** The id of the unfinished call that it continues. It then never starts another. */
-  readonly resumes?: string | undefined;
-  /** Its caller has seen that call as stopped, and wants it continued all the same. */
-  readonly resumesStopped?: boolean | undefined;
-  readonly position?: CallPosition | undefined;
-  /** Defined if credit is given ahead of the reader: the items that it is through with. Steps then wait for {@link NamedCall.confirmRead}. */
-  readonly itemsRead?: number | undefined;
-  /** The caller of a stream that this one's application is reading, perhaps at another holder. */
-  readonly ownStream?: string | undefined;
-  /** The servers that its earlier tries have lost. */
-  readonly losses?: PageLosses | undefined;
-  /** Its caller has stopped it. `leftAt`: it is a stream without steps, and was left at the item after `position`, which has this checksum. */
-  readonly stop?: { readonly items: number; readonly leftAt?: string | undefined } | undefined;
-}
 
 /**
  * The holder's state machine of a call in a named session. It reads the entry, and makes the move that {@link nextMove} names:
@@ -60,8 +36,6 @@ export class NamedCall extends StoreCall implements RunOwner {
   readonly id: string;
   readonly caller: string;
   readonly tries: number;
-  /** When its first try began, on the wall clock. */
-  readonly sinceMs: number;
   isStream = false;
   /** Its steps have come to their end. */
   isFinished = false;
@@ -72,7 +46,10 @@ export class NamedCall extends StoreCall implements RunOwner {
   isHandedOver = false;
   /** Its caller has lost the connection. */
   isUnattended = false;
+  /** Defined if it has failed only for that. Its caller may be able to rule out that the call is one of them. */
+  missedCalls: MissedCalls | undefined;
   readonly #attempt: CallTry;
+  #earlierCalls: number | undefined;
   /** The entry has had it as its open call, and it is not known to have ended. */
   #isOpen: boolean;
   #run: NamedRun | undefined;
@@ -88,7 +65,7 @@ export class NamedCall extends StoreCall implements RunOwner {
   #hasStoredSteps: boolean;
   #hasReachedLeftItem = false;
   #isAdmitted = false;
-  #isWriter = false;
+  #isWriter: boolean;
   #repeats: string | undefined;
   #knownStop: string | undefined;
   #decisions = 0;
@@ -101,7 +78,10 @@ export class NamedCall extends StoreCall implements RunOwner {
     this.caller = attempt.caller;
     this.id = attempt.resumes ?? attempt.caller;
     this.tries = attempt.tries;
-    this.sinceMs = this.nowMs - attempt.ageMs;
+    this.#earlierCalls = attempt.earlierCalls;
+    if (attempt.earlierCalls !== undefined)
+      this.access.watchCall(this.id, attempt.earlierCalls, attempt.sinceMs);
+    this.#isWriter = attempt.hasLostRace === true;
     this.#isOpen = this.#hasStoredSteps = attempt.resumes !== undefined;
     this.#position = attempt.position ?? { attempts: 0, items: 0 };
     this.#interruption = attempt.stop;
@@ -127,7 +107,7 @@ export class NamedCall extends StoreCall implements RunOwner {
   /** What this holder needs to try the call again, once this try has ended. */
   get nextTry(): CallTry {
     const { caller, tries, position, losses } = this;
-    return { ...this.#attempt, caller, tries: tries + 1, ageMs: this.nowMs - this.sinceMs, position, losses };
+    return { ...this.#attempt, caller, tries: tries + 1, earlierCalls: this.#earlierCalls, position, losses };
   }
 
   /** It has steps, of which the store may know, and has not ended. */
@@ -295,6 +275,7 @@ export class NamedCall extends StoreCall implements RunOwner {
 
   protected decide(): void {
     const { entry } = this.access;
+    this.#earlierCalls ??= entry.endedCount;
     const mayOverrideStop = this.#attempt.resumes === undefined || this.#attempt.resumesStopped === true;
     if (this.#decisions++ === 0 && this.tries === 0 && mayOverrideStop && entry.open?.isStopped === true)
       this.#knownStop = entry.open.caller;
@@ -303,7 +284,7 @@ export class NamedCall extends StoreCall implements RunOwner {
     this.mayOnlyRead = standing.mayBeForgotten;
     if (move.type === 'start') this.#start(false);
     else if (move.type === 'conclude') this.#conclude(move.ended);
-    else if (this.#isAdmitted) this.#make(move);
+    else if (this.#isAdmitted || this.#needsClock(move)) this.#make(move);
     else this.#check(undefined, () => this.#make(move));
   }
 
@@ -344,12 +325,10 @@ export class NamedCall extends StoreCall implements RunOwner {
   get #standing(): Standing {
     const { id, caller, tries, holder, access } = this;
     const stop = typeof this.#interruption === 'object' ? this.#interruption : undefined;
-    const mayHaveEndedBefore = (access.entry.forgottenAtMs ?? -Infinity) + maxClockSkewMs > this.sinceMs;
-    const followsOtherTry = tries > 0 || stop?.leftAt !== undefined;
     return {
       ...{ id, caller, tries, holder },
       purpose: stop === undefined ? 'call' : stop.leftAt === undefined ? 'stop' : 'leave',
-      mayBeForgotten: this.#isOpen || access.doubt === 'lasting' || (followsOtherTry && mayHaveEndedBefore),
+      mayBeForgotten: this.#isOpen || access.doubt === 'lasting' || access.hasMissedCalls,
       mayBeSubscription: this.#position.items > 0 && !this.#isOpen && !this.#isWriter && stop === undefined,
       mayAwaitStream: id !== caller && this.#lastPending === undefined && this.#position.items === 0,
       isUnattended: this.isUnattended,
@@ -357,6 +336,18 @@ export class NamedCall extends StoreCall implements RunOwner {
       isWriter: this.#isWriter,
       repeats: this.#repeats,
     };
+  }
+
+  /** A page that learns the time can mostly go on. That is no secret, so the hooks need not be asked. */
+  #needsClock(move: Move): boolean {
+    const lacksClock = this.order.page !== undefined && this.#attempt.sinceMs === undefined;
+    return lacksClock && this.#hasOnlyMissedCalls(move);
+  }
+
+  #hasOnlyMissedCalls(move: Move): boolean {
+    return (
+      move.type === 'fail' && move.reason === 'forgotten' && !this.#isOpen && this.access.doubt === 'none'
+    );
   }
 
   /** No step can start before the claim, so such a run has had no effect. */
@@ -382,6 +373,8 @@ export class NamedCall extends StoreCall implements RunOwner {
   #make(move: Exclude<Move, { type: 'start' | 'conclude' }>): void {
     if (move.type === 'wait') return this.#wait();
     if (move.type === 'fail') {
+      const endedCalls = this.#isAdmitted ? this.access.entry.endedCount : undefined;
+      if (this.#hasOnlyMissedCalls(move)) this.missedCalls = { endedCalls, hasLostRace: this.#isWriter };
       this.#isOpen = move.reason === 'stopped';
       return this.end(refusedMove(move.reason, this.order.method));
     }
@@ -423,12 +416,7 @@ export class NamedCall extends StoreCall implements RunOwner {
   /** Takes the next turn if that is free, and reads the entry again after a pause. */
   #wait(): void {
     const { holder, access } = this;
-    const takeTurn = (entry: SessionEntry): SessionEntry | undefined => {
-      const { next } = entry;
-      const isDue =
-        next?.holder === holder ? next.untilMs - this.nowMs < leaseMs / 2 : !isLive(next, this.nowMs);
-      return isDue ? { ...entry, next: { holder, untilMs: this.nowMs + leaseMs } } : undefined;
-    };
+    const takeTurn: EntryChange = (entry) => withTurn(entry, holder, this.nowMs);
     access.update(takeTurn, () => {
       if (nextMove(access.entry, this.#standing, this.nowMs).type !== 'wait') return this.decide();
       const delays = access.entry.next?.holder === holder ? pollMs.next : pollMs.others;

@@ -2,9 +2,9 @@ import type { CallObserver, CallOrder, CallOutcome } from '../client/call-order.
 import { randomName } from '../server/session-history.ts';
 import { toBase64 } from '../value-notes.ts';
 import { bytesOf, sortedForm } from '../values.ts';
+import type { CallTry } from './call-try.ts';
 import type { ClosableCall, HolderParts } from './holder-parts.ts';
 import { NamedCall } from './named-call.ts';
-import type { CallTry } from './named-call.ts';
 import type { CallHome, StoreCall } from './store-call.ts';
 import { UpkeepCall } from './upkeep-call.ts';
 
@@ -41,7 +41,7 @@ export class NamedSession implements CallHome {
 
   /** The first repeat of the call that the application knows as unfinished resumes it. A `key` needs no such help. */
   firstTry(order: CallOrder): CallTry {
-    const attempt = { caller: randomName(this.parts.client.options.host), tries: 0, ageMs: 0 };
+    const attempt = { caller: randomName(this.parts.client.options.host), tries: 0 };
     const earlier = this.#unfinished;
     if (earlier === undefined || order.key !== undefined || !isSameCall(earlier.order, order)) return attempt;
     this.#unfinished = undefined;

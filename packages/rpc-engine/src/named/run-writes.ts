@@ -141,7 +141,7 @@ export class RunWrites {
   #counts(entry: SessionEntry): boolean {
     const { id, holder, nowMs, access } = this.#writer;
     if (entry.open?.holder === holder) return true;
-    if (this.#writer.mayOnlyRead) return false;
+    if (this.#writer.mayOnlyRead || access.hasMissedCalls) return false;
     if (this.#claim === 'held' || entry.open?.id === id || endOf(entry, { id }) !== undefined) return false;
     // A session that was deleted meanwhile has no state again.
     const isOnBase =

@@ -88,6 +88,13 @@ export function withEnded(entry: SessionEntry, call: EndedCall): SessionEntry {
   return { ...entry, ended, endedCount: entry.endedCount + 1, forgottenAtMs };
 }
 
+/** Gives this holder the next turn, or renews that. @returns undefined if another holder has it, or if no renewal is due */
+export function withTurn(entry: SessionEntry, holder: string, nowMs: number): SessionEntry | undefined {
+  const { next } = entry;
+  const isDue = next?.holder === holder ? next.untilMs - nowMs < leaseMs / 2 : !isLive(next, nowMs);
+  return isDue ? { ...entry, next: { holder, untilMs: nowMs + leaseMs } } : undefined;
+}
+
 /** Removes the open call, if there is one, and keeps its caller from continuing it. */
 export function withOpenDropped(entry: SessionEntry, holder: string, atMs: number): SessionEntry {
   if (entry.open === undefined) return entry;

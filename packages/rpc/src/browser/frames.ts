@@ -1,5 +1,5 @@
 // The frames that a relay sends to the browser client. On the wire, each is a flat JSON object without its `type`.
-import type { PageLosses, StepStatus } from '@rserpool/rpc-engine';
+import type { MissedCalls, PageLosses, StepStatus } from '@rserpool/rpc-engine';
 
 export type Frame = UpdateFrame | NewSessionFrame | PauseFrame | MissFrame | OverloadedFrame;
 
@@ -48,7 +48,7 @@ export interface OverloadedFrame {
 }
 
 /** The client applies an update atomically. So an item and its position, or a result and its token, share one. */
-export type Update = StateUpdate & StreamUpdate & StepsUpdate & LossUpdate & CallEnd;
+export type Update = StateUpdate & StreamUpdate & StepsUpdate & LossUpdate & NamedUpdate & CallEnd;
 
 interface StateUpdate {
   readonly token?: string;
@@ -96,6 +96,15 @@ interface LossUpdate {
   readonly losses?: PageLosses;
   /** The relay is shutting down. If the run breaks off from now on, that is neither a loss nor a cut-off. */
   readonly draining?: boolean;
+}
+
+interface NamedUpdate {
+  /** With either of the other members: the relay's wall clock. */
+  readonly clockMs?: number;
+  /** With a result: how many calls of the named session have ended. Later calls send that as `earlierCalls`. */
+  readonly endedCalls?: number;
+  /** With the error `perhaps-done`: this request has had no effect. The client repeats it if that can help. */
+  readonly missedCalls?: MissedCalls;
 }
 
 /** Either member ends the call. */

@@ -1,11 +1,21 @@
+import type { MissedCalls } from '@rserpool/rpc-engine';
 import { randomName } from './call-record.ts';
 import type { Update } from './frames.ts';
 import type { PageRequest } from './protocol.ts';
+import { now } from './relay-clock.ts';
+import type { RelayClock } from './relay-clock.ts';
 import type { StoredCall } from './stored-entry.ts';
+
+/** A session whose other callers outrun each of so many round trips is too busy for this page. */
+const maxCatchUps = 8;
 
 /** What a page keeps of a named session. The handler's store has the state and the journal. */
 export interface NamedHandle {
   readonly id: string;
+  /** Shared by all sessions of a client. */
+  readonly clock: RelayClock;
+  /** How many of its calls had ended when a relay last said so. */
+  endedCalls: number;
   /** Calls whose Stop no relay has confirmed, each with the delivery that is under way. */
   readonly stops: Map<NamedRecord, Promise<unknown> | undefined>;
   /** The stream with steps that this page is reading. */
@@ -39,9 +49,14 @@ export class NamedRecord {
   #storedId: string;
   #position: string | undefined;
   #prefixes: string | undefined;
+  /** Requests that may have had an effect. */
   #requests = 0;
-  /** Of the first request. Only the wall clock runs during sleep, and only the other one cannot be set back. */
-  #start: { readonly wallMs: number; readonly monotonicMs: number } | undefined;
+  /** When the first of them left, and how many of the session's calls had ended by then. */
+  #start = { moment: now(), earlierCalls: 0 };
+  /** That moment on the relays' clock. */
+  #sinceMs: number | undefined;
+  #hasLostRace: boolean | undefined;
+  #catchUps = 0;
 
   /** @param ended fires when the application is through with the call */
   constructor(session: NamedHandle, call: StoredCall, isResume: boolean, ended: AbortSignal) {
@@ -66,12 +81,14 @@ export class NamedRecord {
 
   request(): Omit<PageRequest, 'tries'> {
     const { id, input, key } = this.call;
-    const { id: session, stops, stream } = this.session;
-    const { wallMs, monotonicMs } = (this.#start ??= { wallMs: Date.now(), monotonicMs: performance.now() });
+    const { id: session, clock, stops, stream } = this.session;
+    if (this.#requests === 0) this.#begin();
     const earlierRequests = this.#requests++;
     const token = {
       session,
-      ageMs: Math.ceil(Math.max(Date.now() - wallMs, performance.now() - monotonicMs)),
+      earlierCalls: this.#start.earlierCalls,
+      sinceMs: (this.#sinceMs ??= clock.lowerBoundMs(this.#start.moment)),
+      hasLostRace: this.#hasLostRace,
       resumes: id === this.#id ? undefined : id,
       resumesStopped: this.call.isStopped,
       stopAfter: stops.has(this) ? earlierRequests : undefined,
@@ -81,9 +98,24 @@ export class NamedRecord {
     return { id: this.#id, run: randomName(), input, key, token, position, prefixes };
   }
 
+  /** The last request has had no effect. */
+  onRefused(): void {
+    this.#requests--;
+  }
+
+  /** The last request could not show that the call is none of those that the session has forgotten. @returns what follows from that */
+  catchUp({ endedCalls, hasLostRace }: MissedCalls): 'resend' | 'too-busy' | 'perhaps-done' {
+    this.onRefused();
+    this.session.endedCalls = endedCalls ?? this.session.endedCalls;
+    this.#hasLostRace = hasLostRace;
+    if (this.#requests > 0) return this.#sinceMs === undefined ? 'resend' : 'perhaps-done';
+    return this.#catchUps++ < maxCatchUps ? 'resend' : 'too-busy';
+  }
+
   /** @returns true, since no update is stale: the store decides what counts */
   store(update: Update, isStream: boolean): boolean {
-    const { position, prefixes, opens, storedId, finished, result, error } = update;
+    const { position, prefixes, opens, storedId, finished, endedCalls, result, error } = update;
+    this.session.endedCalls = endedCalls ?? this.session.endedCalls;
     this.#storedId = storedId ?? this.#storedId;
     this.#position = position ?? this.#position;
     this.#prefixes = prefixes ?? this.#prefixes;
@@ -101,5 +133,12 @@ export class NamedRecord {
   leaveAt({ leave }: Update): boolean {
     this.#position = leave;
     return leave === undefined;
+  }
+
+  #begin(): void {
+    const { clock, endedCalls } = this.session;
+    clock.dropIfInterrupted();
+    this.#start = { moment: now(), earlierCalls: endedCalls };
+    this.#sinceMs = undefined;
   }
 }

@@ -10,8 +10,9 @@ import type { CallSpec, Target } from './call-target.ts';
 import { CallTimeout } from './call-timeout.ts';
 import type { Update, WireError } from './frames.ts';
 import { mayBeOffline } from './http-client.ts';
-import { borrowJournal } from './keyed-journals.ts';
-import { NamedRecord, namedRecordOf } from './named-record.ts';
+import { NamedRecord } from './named-record.ts';
+import { openRecord } from './open-record.ts';
+import type { AnyRecord } from './open-record.ts';
 import type { CallOptions } from './options.ts';
 import { PageSession } from './page-session.ts';
 import { notAStream } from './protocol.ts';
@@ -26,8 +27,6 @@ import { sleep } from './timers.ts';
 import { UnloadGuard } from './unload-guard.ts';
 
 const defaultTimeoutMs = 10_000;
-
-type AnyRecord = CallRecord | NamedRecord;
 
 type Phase =
   /** The call waits for its session's turn. */
@@ -170,20 +169,8 @@ export class PageCall implements CallOutput {
   }
 
   #openRecord(call: StoredCall): AnyRecord {
-    const { session, journals, named } = this.#target;
-    const spec = this.#spec;
-    const { purpose } = spec;
-    const ended = this.#ended.signal;
-    if (purpose === 'finish' && spec.record) return spec.record;
-    if (named) return namedRecordOf(named, call, purpose === 'resume', ended);
-    if (purpose === 'call' && session === undefined && call.key) {
-      const name = JSON.stringify([call.method, call.input, call.key]);
-      const onEnd = borrowJournal(journals, name, this.#holder.entry);
-      ended.addEventListener('abort', () =>
-        this.#cleanup ? void this.#cleanup.then(onEnd, onEnd) : onEnd(),
-      );
-    }
-    return new CallRecord({ session: this.#holder, hasState: session !== undefined, purpose, call, ended });
+    const parts = { target: this.#target, spec: this.#spec, holder: this.#holder, ended: this.#ended.signal };
+    return openRecord(call, { ...parts, cleanup: () => this.#cleanup });
   }
 
   #listenForAbort(signal: AbortSignal | undefined): void {
@@ -219,6 +206,7 @@ export class PageCall implements CallOutput {
       this.#throwIfFailed();
       if (!(thrown instanceof RequestFailure)) throw thrown;
       if (thrown.reason.type === 'overloaded') this.#tries--;
+      if (run.wasRefused && record instanceof NamedRecord) record.onRefused();
       const leftMs = this.#timeout.isExplicit ? this.#timeout.leftMs : Infinity;
       const decision = this.#retries.onFailure(thrown, {
         hasJournal: record.hasJournal,
@@ -295,6 +283,7 @@ export class PageCall implements CallOutput {
       const { update } = frame;
       if (update.losses !== undefined) this.#losses.onReported(update.losses);
       if (this.#isStream || record.hasJournal) this.#losses.onServed();
+      if (record instanceof NamedRecord && this.#catchesUp(record, update)) return undefined;
       if (!record.store(update, this.#isStream)) return undefined;
       this.#onStored(update);
       if (this.#isStream || update.stream === true) this.#passTurn();
@@ -315,6 +304,17 @@ export class PageCall implements CallOutput {
       if (update.error !== undefined) throw this.#fail(this.#remoteError(update.error));
     }
     return undefined;
+  }
+
+  /** @returns whether the call has to be sent again @throws CallError overloaded */
+  #catchesUp(record: NamedRecord, { clockMs, missedCalls }: Update): boolean {
+    if (clockMs !== undefined) record.session.clock.set(clockMs);
+    if (missedCalls === undefined) return false;
+    this.#tries--;
+    const next = record.catchUp(missedCalls);
+    if (next !== 'too-busy') return next === 'resend';
+    const text = 'other callers change the session faster than this page can follow. Retry with backoff.';
+    throw this.#fail(this.#clientError('overloaded', text, undefined));
   }
 
   #onStored({ opens, item, segments, holdsTimeout, steps, waits }: Update): void {

@@ -1,5 +1,6 @@
 import { HttpClient } from './http-client.ts';
 import type { PageOptions } from './options.ts';
+import { RelayClock } from './relay-clock.ts';
 
 /** Lookups in one search for a run, each of which a load balancer may send anywhere: at first, after a success, and at least. */
 export const searchLookups = { first: 8, proven: 32, fewest: 2 };
@@ -8,6 +9,7 @@ export const searchLookups = { first: 8, proven: 32, fewest: 2 };
 export class PageLink {
   readonly options: PageOptions;
   readonly http: HttpClient;
+  readonly clock = new RelayClock();
   #maxLookups = searchLookups.first;
   readonly #reconnecting = new Set<object>();
 

@@ -58,8 +58,12 @@ export interface PageRequest {
 export interface NamedTry {
   /** The session's id. */
   readonly session: string;
-  /** The time since the call's first request. */
-  readonly ageMs: number;
+  /** The call is none of the session's first so many ended calls. A request that arrives late then cannot run a forgotten call again. */
+  readonly earlierCalls: number;
+  /** The call's first request left no sooner, on the relays' wall clock. Undefined until the page has heard their time. */
+  readonly sinceMs?: number | undefined;
+  /** An earlier request has lost a race, so this one takes its turn before it runs. */
+  readonly hasLostRace?: boolean | undefined;
   /** The unfinished call that it continues, by the id that `$unfinished` has given. */
   readonly resumes?: string | undefined;
   /** The page has seen that call as stopped, and wants it continued all the same. */

@@ -32,6 +32,8 @@ type RunState =
  *     running ⇄ paused → left
  */
 export class RemoteRun {
+  /** The relay has not made the call, for lack of memory or because it is shutting down. */
+  wasRefused = false;
   readonly #link: PageLink;
   readonly #request: PageRequest;
   readonly #closing = new AbortController();
@@ -194,8 +196,10 @@ export class RemoteRun {
         () => (response.hasBegun = true),
       )) {
         this.#silentRuns = 0;
-        if (frame.type === 'overloaded')
+        if (frame.type === 'overloaded') {
+          this.wasRefused = sent === this.#request;
           throw new RequestFailure(frame.error.message, { type: 'overloaded' });
+        }
         if (frame.type !== 'miss' && this.#state.name === 'paused') this.#onFound();
         if (frame.type === 'update' && frame.update.delayed === true) this.#endDelay();
         if (frame.type === 'update' && frame.update.draining === true) this.#isRelayDraining = true;

@@ -209,6 +209,7 @@ export class NamedRelayedCall implements CallObserver, FrameSource, RelayedRun {
     if (ownCode === callFailures.closed) return; // the page has gone, or is about to be moved
     if (this.#methodCall?.isUnfinished === true) this.writer.add(this.#opening);
     else if (this.#methodCall?.hasEnded === true) this.writer.add({ finished: true });
+    this.#tellProgress(outcome);
     if (this.#isStop && ownCode === callFailures.withdrawn) this.#addValue('result', false);
     else if ('result' in outcome) this.#addValue('result', this.#isStop || outcome.result);
     else if ('failure' in outcome) this.#fail(outcome.failure, outcome.done);
@@ -249,13 +250,23 @@ export class NamedRelayedCall implements CallObserver, FrameSource, RelayedRun {
     };
   }
 
-  #tryOf({ ageMs, resumes, resumesStopped, stopAfter, stream }: NamedTry): CallTry {
+  #tryOf({
+    earlierCalls,
+    sinceMs,
+    hasLostRace,
+    resumes,
+    resumesStopped,
+    stopAfter,
+    stream,
+  }: NamedTry): CallTry {
     const { id, tries } = this.#parts.request;
     const { items, checksum, resume, leftAt } = this.#position;
     return {
       caller: callerOf(id),
       tries: stopAfter ?? tries,
-      ageMs,
+      earlierCalls,
+      sinceMs,
+      hasLostRace,
       resumes,
       resumesStopped,
       position: {
@@ -268,6 +279,15 @@ export class NamedRelayedCall implements CallObserver, FrameSource, RelayedRun {
       stop: this.#isStop ? { items, leftAt } : undefined,
       ownStream: stream && callerOf(stream),
     };
+  }
+
+  /** The page needs this to show that its later requests are not of a forgotten call. */
+  #tellProgress(outcome: CallOutcome): void {
+    const [call, missedCalls] = [this.#call, this.#methodCall?.missedCalls];
+    if (call === undefined) return;
+    const clockMs = call.nowMs;
+    if (missedCalls !== undefined) this.writer.add({ clockMs, missedCalls });
+    else if ('result' in outcome) this.writer.add({ clockMs, endedCalls: call.access.entry.endedCount });
   }
 
   #tellWait(waits: string): void {

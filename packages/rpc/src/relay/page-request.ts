@@ -149,8 +149,12 @@ function knownMembers(
   };
 }
 
-function knownOfNamed({ session, ageMs, resumes, resumesStopped, stopAfter, stream }: NamedTry): NamedTry {
-  return { session, ageMs, resumes, resumesStopped: resumesStopped === true, stopAfter, stream };
+function knownOfNamed(named: NamedTry): NamedTry {
+  const { session, sinceMs, resumes, stopAfter, stream } = named;
+  // Such a request is answered before the hooks. A stranger must not find the session's count by trying numbers.
+  const earlierCalls = sinceMs === undefined ? 0 : named.earlierCalls;
+  const [hasLostRace, resumesStopped] = [named.hasLostRace === true, named.resumesStopped === true];
+  return { session, earlierCalls, sinceMs, hasLostRace, resumes, resumesStopped, stopAfter, stream };
 }
 
 /** An input beyond a limit fails its call, whereas a malformed one fails the request. */
@@ -207,9 +211,11 @@ function isRequest(body: unknown): body is PageRequest {
 }
 
 function isNamedTry(token: unknown): boolean {
-  const { session, ageMs, resumes = '', stopAfter = 0, stream = '' } = token as Fields;
+  const { session, earlierCalls, sinceMs = 0, resumes = '', stopAfter = 0, stream = '' } = token as Fields;
   return (
-    isText(session) && [ageMs, stopAfter].every(isCount) && [resumes, stream].every((id) => isText(id, 64))
+    isText(session) &&
+    [earlierCalls, sinceMs, stopAfter].every(isCount) &&
+    [resumes, stream].every((id) => isText(id, 64))
   );
 }
 

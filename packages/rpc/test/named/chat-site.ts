@@ -99,8 +99,12 @@ interface ChatSite {
   readonly logs: readonly string[];
   /** The bodies of all requests, and the text of all responses. */
   readonly traffic: { requests: string[]; received: string };
-  /** The first response that has this text breaks off before it. */
-  readonly network: { cutsAt?: RegExp | undefined };
+  readonly network: {
+    /** The first response that has this text breaks off before it. */
+    cutsAt?: RegExp | undefined;
+    /** Takes the next request. It is given a function that passes the request to its instance, which never notices that the page has gone. */
+    intercept?: ((deliver: () => Promise<Response>) => Promise<Response>) | undefined;
+  };
   readonly pageOf: (user: string | undefined, options?: PageOptions) => Pool<typeof Chat>;
   /** Another device of the user, with the same session. */
   readonly open: (user?: string, options?: PageOptions) => Methods<Chat> & NamedSession;
@@ -146,6 +150,9 @@ export function chatSite(count = 4, more: Partial<HandlerOptions<object, unknown
     const { route, death } = instances[traffic.requests.length % count] ?? {};
     traffic.requests.push(init.body as string);
     if (route === undefined || death?.signal.aborted !== false) throw new TypeError('connection refused');
+    const { intercept } = network;
+    network.intercept = undefined;
+    if (intercept !== undefined) return intercept(() => route(new Request(to, { ...init, signal: null })));
     const response = await route(new Request(to, init));
     const tap = new TransformStream<Uint8Array, Uint8Array>({
       start: (controller) =>
