@@ -132,6 +132,7 @@ export class VirtualProcesses {
   readonly clock: VirtualClock;
   readonly #network: VirtualNetwork;
   readonly #transport = new VirtualTransport();
+  readonly #pageIds: RandomStream;
   #count = 0;
   /** The process of the last event. The promises that the event has settled belong to it too. */
   #running: VirtualProcess | undefined;
@@ -141,6 +142,7 @@ export class VirtualProcesses {
     if (libraryTimer !== timers.setTimeout)
       throw new Error('The library has taken the real timers. Load node-stand-ins.ts before it.');
     this.clock = new VirtualClock(seed);
+    this.#pageIds = this.clock.randomStream('page ids');
     this.#network = new VirtualNetwork(this.clock, { delay: { minMs: 0.1, maxMs: 0.5 } });
   }
 
@@ -208,6 +210,13 @@ export class VirtualProcesses {
       replaceMethods(NodeHost.prototype, host),
       replaceMethods(TcpTransport.prototype, transport),
       replaceMethods(Math, { random: () => running().random.nextBetween(0, 1) }),
+      // A page draws its ids here. Their lengths reach its timers, through the size of each request.
+      replaceMethods(crypto, {
+        getRandomValues: (numbers: Uint32Array) => {
+          numbers.set(numbers.map(() => this.#pageIds.nextUint32()));
+          return numbers;
+        },
+      }),
     ];
     return () => restorers.forEach((restore) => restore());
   }

@@ -2,6 +2,12 @@
 import type { VirtualProcess } from '../virtual-processes.ts';
 import type { Books } from './books.ts';
 
+/**
+ * An instance's TCP gives up on a silent peer at last. A page that is alive must not need that, so it happens only for a dead one.
+ * Linux takes a quarter of an hour, which is longer than a world.
+ */
+const deadPeerMs = 60_000;
+
 export interface Instance {
   readonly process: VirtualProcess;
   readonly route: (request: Request) => Promise<Response>;
@@ -87,6 +93,7 @@ class Exchange {
     else atPage.body.error(error);
     this.#end();
     if (tellsInstance) this.#tellInstance();
+    else this.#page.onDeath(() => this.#books.world.setTimer(deadPeerMs, () => this.#tellInstance()));
   }
 
   #end(): void {
