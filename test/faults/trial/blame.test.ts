@@ -175,8 +175,11 @@ test.each<[boolean, Partial<Mishap>, Fault]>([
   [false, {}, server('stop', 'carts-2')],
   [false, {}, onClient('client-2')],
   [false, {}, outage],
-  [false, { isStream: true, text: "the call timed out in the server's queue" }, server('stop', 'files-2')],
-  [false, { isStream: true }, server('stop', 'files-2')],
+  [false, { receivedItems: 0, text: "the call timed out in the server's queue" }, server('stop', 'files-2')],
+  [false, { receivedItems: 0 }, server('stop', 'files-2')],
+  [true, { receivedItems: 0, code: 'overloaded' }, server('stop', 'files-2')],
+  [false, { receivedItems: 0, code: 'overloaded' }, outage],
+  [false, { receivedItems: 1, code: 'overloaded' }, server('stop', 'files-2')],
   [false, { kind: 'wrong' }, server('stop', 'files-2')],
 ])('it is %s that a call with %j may time out through %j', (isExcused, more, fault) => {
   expect(complaints(mishap({ code: 'timeout', ...more }), [fault])).toHaveLength(isExcused ? 0 : 1);

@@ -144,9 +144,14 @@ function servicesOf({ pool, isOrder }: Mishap): readonly string[] {
   ];
 }
 
-/** Whether a call has run out of time. A server says `overloaded` if it foresees that. Streams have no timeout. */
-function isLate({ kind, code, isStream }: Mishap): boolean {
-  return kind === 'lost' && isStream !== true && (code === 'timeout' || code === 'overloaded');
+/**
+ * Whether a call has run out of time. A server says `overloaded` if it foresees that.
+ * Streams have no timeout, but a server may reject one before its first item.
+ */
+function isLate({ kind, code, receivedItems }: Mishap): boolean {
+  if (kind !== 'lost') return false;
+  if (receivedItems !== undefined) return code === 'overloaded' && receivedItems === 0;
+  return code === 'timeout' || code === 'overloaded';
 }
 
 /** @param servers those at which the request has arrived */

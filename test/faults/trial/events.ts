@@ -18,7 +18,8 @@ export interface Mishap {
   /** Of the error. */
   readonly code?: string | undefined;
   readonly uploadBytes?: number | undefined;
-  readonly isStream?: boolean | undefined;
+  /** Only for a stream: the items that it had delivered. */
+  readonly receivedItems?: number | undefined;
   /** Its handler calls the payments. */
   readonly isOrder?: boolean | undefined;
 }

@@ -22,7 +22,8 @@ export interface Operation {
   /** What it moves, about. */
   readonly sizeBytes?: number;
   readonly isUpload?: boolean;
-  readonly isStream?: boolean;
+  /** Only for a stream. */
+  readonly receivedItems?: number;
   /** Its handler calls the payments. */
   readonly isOrder?: boolean;
 }
@@ -175,7 +176,8 @@ export class Exam {
     };
     let count = 0;
     const expectNext = async (value: unknown): Promise<void> => {
-      const step = { ...operation, isStream: true, text: `${operation.text}, item ${count++}` };
+      const step = { ...operation, receivedItems: count, text: `${operation.text}, item ${count}` };
+      count++;
       this.#compare(step, sinceMs, await this.#wait(step, sinceMs, next), { value });
     };
     for await (const item of local) {
@@ -284,13 +286,21 @@ async function outcomeOf<T>(run: () => T): Promise<Outcome<Awaited<T>>> {
 }
 
 function lossOf(
-  { isUpload, isStream, isOrder, sizeBytes }: Operation,
+  { isUpload, receivedItems, isOrder, sizeBytes }: Operation,
   sinceMs: number,
   thrown: unknown,
 ): Finding {
   const code = codeOf(thrown);
   const uploadBytes = isUpload === true ? sizeBytes : undefined;
-  return { kind: 'lost', sinceMs, code, uploadBytes, isStream, isOrder, text: `[${code}] ${String(thrown)}` };
+  return {
+    kind: 'lost',
+    sinceMs,
+    code,
+    uploadBytes,
+    receivedItems,
+    isOrder,
+    text: `[${code}] ${String(thrown)}`,
+  };
 }
 
 /** Whether the error comes in place of the handler's answer, for a reason that faults can bring about. */
