@@ -1,9 +1,14 @@
 import { join } from 'node:path';
 import { failureTable, healthy } from '../../../packages/testkit/src/failure-table/table.ts';
+import type { Phase } from '../../../packages/testkit/src/failure-table/table.ts';
 import { readOptions, refuse } from '../../../scripts/command-line.ts';
 import { kinds } from './programs/pools.ts';
+import type { Kind } from './programs/pools.ts';
 import { preparePrograms } from './programs-folder.ts';
 import { RealSite } from './real-site.ts';
+
+/** All six, with their servers, fill two cores, and then even a healthy pool answers late. */
+const clientsAtOnce = 3;
 
 const help = `Runs the table of server failures against sessions, RPC, the gateway, SARA and run. It needs root, nftables and "npm run pack".
 
@@ -34,17 +39,23 @@ const programs = ['client', 'registrars', 'server'].map((name) =>
 );
 const { folder, environment } = await preparePrograms(programs, { transport, checkout });
 
-for (const [name, phases] of rows) {
-  const site = new RealSite(folder, { ...environment, CLIENTS: chosen.join() });
+async function runRow(name: string, phases: readonly Phase[], clients: readonly Kind[]): Promise<void> {
+  const site = new RealSite(folder, { ...environment, CLIENTS: clients.join() });
   try {
-    await site.open(chosen);
+    await site.open(clients);
     for (const phase of [healthy, ...phases]) {
       const problems = await site.check(phase);
-      console.log(`${problems.length === 0 ? 'ok    ' : 'FAILED'} ${name}, ${phase.name}`);
+      const result = problems.length === 0 ? 'ok    ' : 'FAILED';
+      console.log(`${result} ${name}, ${phase.name}: ${clients.join(', ')}`);
       for (const problem of problems) console.log(`         ${problem}`);
       if (problems.length > 0) process.exitCode = 1;
     }
   } finally {
     await site.close();
   }
+}
+
+for (let first = 0; first < chosen.length; first += clientsAtOnce) {
+  const clients = chosen.slice(first, first + clientsAtOnce);
+  for (const [name, phases] of rows) await runRow(name, phases, clients);
 }
