@@ -62,7 +62,7 @@ export const namedMutations: readonly Mutation[] = [
     name: 'ended-call-runs-again',
     broken: 'a retry does not look whether its call has ended',
     file: 'named/next-move.ts',
-    from: 'return ended.findLast(({ id }) => id === call.id);',
+    from: "return ended.findLast(({ id, outcome }) => id === call.id && outcome !== 'unchanged');",
     to: 'return undefined;',
   },
   {
@@ -71,6 +71,13 @@ export const namedMutations: readonly Mutation[] = [
     file: 'named/next-move.ts',
     from: 'if (call.mayBeForgotten)',
     to: 'if (false)',
+  },
+  {
+    name: 'unchanged-answer-leaves-no-trace',
+    broken: 'a late request changes the state after its retry has been declined',
+    file: 'named/run-writes.ts',
+    from: 'if (tries === 0 || mayOnlyRead) return onEnd(true);',
+    to: 'return onEnd(true);',
   },
   {
     name: 'retry-overrides-stop',

@@ -257,8 +257,7 @@ export class NamedCall extends StoreCall implements RunOwner {
     this.#run = undefined;
     this.#isOpen ||= writes?.claim === 'held';
     if (end.type === 'overtaken') return this.#startOver();
-    const { outcome, verdict } = end;
-    const { open } = this.access.entry;
+    const { outcome, verdict, open } = end;
     this.isFinished = pending?.isFinished === true;
     this.hasChanged = verdict === 'changed' || verdict === 'deleted';
     this.#isOpen &&= !this.isFinished;

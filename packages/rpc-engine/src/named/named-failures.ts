@@ -3,15 +3,16 @@ import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import type { CallOutcome } from '../client/call-order.ts';
 import type { OpenedAnswer } from './named-protocol.ts';
+import type { Refusal } from './next-move.ts';
 import type { EndedCall } from './session-entry.ts';
 
 const readAgain = 'Read the state again.';
 
-export function refusedMove(reason: 'forgotten' | 'stopped' | 'taken-over', method: string): CallOutcome {
+export function refusedMove(reason: Refusal, method: string): CallOutcome {
   const failure = {
     forgotten: {
       code: callFailures.perhapsDone,
-      message: `${method}: the call may have ended, but the session no longer remembers it. ${readAgain}`,
+      message: `${method}: the call may have taken effect, but the session no longer remembers it. ${readAgain}`,
     },
     stopped: {
       code: callFailures.unfinished,
@@ -21,6 +22,10 @@ export function refusedMove(reason: 'forgotten' | 'stopped' | 'taken-over', meth
     'taken-over': {
       code: callFailures.stateConflict,
       message: `${method}: another reader has taken over this stream. ${readAgain}`,
+    },
+    superseded: {
+      code: callFailures.stateConflict,
+      message: `${method}: a retry has already answered this call. ${readAgain}`,
     },
   }[reason];
   return { failure, done: undefined };

@@ -17,6 +17,7 @@ import type { EncodedValue } from '../values.ts';
 import type { Verdict } from './named-protocol.ts';
 import { RunWrites } from './run-writes.ts';
 import type { Writer } from './run-writes.ts';
+import type { OpenCall } from './session-entry.ts';
 import type { StoreCall } from './store-call.ts';
 
 /** A holder writes this often while it has a lease. That is also how it learns of a Stop or an abandonment during a step. */
@@ -33,8 +34,13 @@ interface Delivery {
 }
 
 export type RunEnd =
-  /** All that the outcome stands for is stored. */
-  | { readonly type: 'answered'; readonly outcome: CallOutcome; readonly verdict: Verdict | undefined }
+  /** All that the outcome stands for is stored. `open` is the entry's open call before that. */
+  | {
+      readonly type: 'answered';
+      readonly outcome: CallOutcome;
+      readonly verdict: Verdict | undefined;
+      readonly open: OpenCall | undefined;
+    }
   /** The entry is no longer the one that the run has begun with, or another holder has the call. */
   | { readonly type: 'overtaken' };
 
@@ -258,11 +264,12 @@ export class NamedRun implements CallObserver {
 
   #storeEnd(outcome: CallOutcome): void {
     const verdict = this.#verdict;
+    const { open } = this.#owner.access.entry;
     const { journal, isFinished, position } = this.pending;
     const onEnd = (isStored: boolean): void => {
       if (!isStored) return this.#onOvertaken();
       this.#release(Infinity);
-      this.#end({ type: 'answered', outcome, verdict });
+      this.#end({ type: 'answered', outcome, verdict, open });
     };
     const hasReturned = 'result' in outcome;
     const hasOverflowed = 'failure' in outcome && outcome.failure.code === callFailures.stateTooLarge;
@@ -275,7 +282,11 @@ export class NamedRun implements CallObserver {
       const state = verdict === 'deleted' ? null : this.#state;
       const end = { hasReturned, isFinished, items: position.items, answer: this.#sealedAnswer };
       this.writes.storeEnd({ state, ...end }, onEnd);
-    } else if (verdict === 'outdated' && hasReturned) this.writes.storeRenewed(this.#state, onEnd);
+    } else if (verdict !== undefined)
+      this.writes.endEarlierTries((isStored) => {
+        if (isStored && verdict === 'outdated' && hasReturned) this.writes.storeRenewed(this.#state, onEnd);
+        else onEnd(isStored);
+      });
     else onEnd(true);
   }
 

@@ -39,12 +39,16 @@ export type Move =
   /** Keep a call that was stopped before its first write from making one. */
   | { readonly type: 'withdraw' }
   | { readonly type: 'conclude'; readonly ended: EndedCall }
-  | { readonly type: 'fail'; readonly reason: 'forgotten' | 'stopped' | 'taken-over' };
+  | { readonly type: 'fail'; readonly reason: Refusal };
+
+export type Refusal = 'forgotten' | 'stopped' | 'taken-over' | 'superseded';
 
 export function nextMove(entry: SessionEntry, call: Standing, nowMs: number): Move {
   const { open } = entry;
   const ended = endOf(entry, call);
   if (ended !== undefined) return { type: 'conclude', ended };
+  if (call.purpose === 'call' && call.tries < endedTries(entry, call))
+    return { type: 'fail', reason: 'superseded' };
   if (open?.id === call.id)
     return call.purpose === 'call' ? moveForOwnCall(open, call, nowMs) : moveForStop(open, call, nowMs);
   if (call.mayBeForgotten)
@@ -58,7 +62,12 @@ export function nextMove(entry: SessionEntry, call: Standing, nowMs: number): Mo
 }
 
 export function endOf({ ended }: SessionEntry, call: Pick<Standing, 'id'>): EndedCall | undefined {
-  return ended.findLast(({ id }) => id === call.id);
+  return ended.findLast(({ id, outcome }) => id === call.id && outcome !== 'unchanged');
+}
+
+/** How many tries of this caller must not write any more, because a later one has answered without a change. */
+export function endedTries({ ended }: SessionEntry, call: Pick<Standing, 'caller'>): number {
+  return ended.findLast(({ id, outcome }) => id === call.caller && outcome === 'unchanged')?.tries ?? 0;
 }
 
 /** Whether another holder has the right to the next change. */

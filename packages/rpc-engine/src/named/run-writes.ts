@@ -1,6 +1,6 @@
 import type { StepStatus } from '../call-messages.ts';
 import type { EntryAccess } from './entry-access.ts';
-import { endOf, mustYield } from './next-move.ts';
+import { endedTries, endOf, mustYield } from './next-move.ts';
 import { isLive, leaseMs, withEnded, withOpenDropped, withStateDeleted } from './session-entry.ts';
 import type { SessionEntry } from './session-entry.ts';
 
@@ -114,6 +114,23 @@ export class RunWrites {
     access.update(change, (isWritten) => onEnd(isWritten || endOf(access.entry, { id })?.holder === holder));
   }
 
+  /**
+   * A retry has answered without a change. An earlier try may still be on its way, and would find another state, so this ends those.
+   * It waits for nobody, and is overtaken only if one of them may have written.
+   */
+  endEarlierTries(onEnd: (isStored: boolean) => void): void {
+    const { access, id, caller, tries, holder, isStream, mayOnlyRead } = this.#writer;
+    if (tries === 0 || mayOnlyRead) return onEnd(true);
+    // A subscription may outlast any number of changes.
+    const mayHaveWritten = (entry: SessionEntry): boolean =>
+      (access.hasMissedCalls && !isStream) || entry.open?.id === id || endOf(entry, { id }) !== undefined;
+    const change = (entry: SessionEntry): SessionEntry | undefined => {
+      if (mayHaveWritten(entry) || endedTries(entry, { caller }) >= tries) return undefined;
+      return withEnded(entry, { id: caller, holder, atMs: this.#writer.nowMs, outcome: 'unchanged', tries });
+    };
+    access.update(change, (isWritten) => onEnd(isWritten || !mayHaveWritten(access.entry)));
+  }
+
   /** A read stores a state that differs only in its key or its defaults. It waits for nobody: a running call stores its own state. */
   storeRenewed(state: string, onEnd: (isStored: boolean) => void): void {
     const { access, holder, isStream } = this.#writer;
@@ -139,8 +156,9 @@ export class RunWrites {
   }
 
   #counts(entry: SessionEntry): boolean {
-    const { id, holder, nowMs, access } = this.#writer;
+    const { id, caller, tries, holder, isStopped, nowMs, access } = this.#writer;
     if (entry.open?.holder === holder) return true;
+    if (!isStopped && tries < endedTries(entry, { caller })) return false;
     if (this.#writer.mayOnlyRead || access.hasMissedCalls) return false;
     if (this.#claim === 'held' || entry.open?.id === id || endOf(entry, { id }) !== undefined) return false;
     // A session that was deleted meanwhile has no state again.

@@ -45,9 +45,11 @@ export interface EndedCall {
   readonly atMs: number;
   /**
    * `stopped`: it is a stream that has ended cleanly at a Stop. `dropped`: it was abandoned, or continued by another call. `withdrawn`: it was
-   * stopped before it had any effect.
+   * stopped before it had any effect. `unchanged`: a retry has answered without a change, which ends only the tries before that one.
    */
-  readonly outcome: 'returned' | 'threw' | 'stopped' | 'dropped' | 'withdrawn';
+  readonly outcome: 'returned' | 'threw' | 'stopped' | 'dropped' | 'withdrawn' | 'unchanged';
+  /** With `unchanged`: how many tries are over. */
+  readonly tries?: number | undefined;
   /** Of a stream. */
   readonly items?: number | undefined;
   /** Sealed, in base64. */
@@ -159,10 +161,10 @@ function isOpenCall(open: unknown): boolean {
 
 function isEndedCall(call: unknown): boolean {
   if (!isRecord(call)) return false;
-  const { id, holder, atMs, outcome, items = 0, answer } = call;
+  const { id, holder, atMs, outcome, tries = 0, items = 0, answer } = call;
   return (
     [id, holder, outcome].every(isText) &&
-    [atMs, items].every(isNumber) &&
+    [atMs, tries, items].every(isNumber) &&
     (answer === undefined || isText(answer))
   );
 }

@@ -48,6 +48,15 @@ class Chat {
     await context.during['add']?.({ name: 'add', key: '', signal, instance: context.instance });
     return this.turns.push(text);
   }
+  clear(): void {
+    this.turns.length = 0;
+  }
+  async take(_: undefined, { signal, context }: Call<Instance>): Promise<string> {
+    await context.during['take']?.({ name: 'take', key: '', signal, instance: context.instance });
+    const turn = this.turns.pop();
+    if (turn === undefined) throw new CallError('empty', 'There is nothing to take.');
+    return turn;
+  }
   async pay(text: string, call: Call<Instance>): Promise<number> {
     for (const name of ['quote', 'charge', 'mail']) await act(name, call);
     if (text === 'bad') throw new CallError('declined', 'The card was declined.');

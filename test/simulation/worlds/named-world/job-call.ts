@@ -135,7 +135,7 @@ export class JobCall {
     this.#trace(`gets ${String(result)}`);
     this.#expectCommit(`its answer is '${String(result)}'`, (lines) => {
       if (order.method === 'forget') return true;
-      return result === (order.method === 'add' ? `${label} at ${lines.length}` : lines.at(-1));
+      return result === (order.method === 'order' ? lines.at(-1) : `${label} at ${lines.length}`);
     });
   }
 
@@ -165,7 +165,8 @@ export class JobCall {
     void error.done.then((done) => {
       this.#trace(`done: ${done}`);
       if (done === true) this.#expectCommit(`'${code}' says that it is done`, () => true);
-      if (done !== false || this.#found !== undefined) return;
+      const isDenied = done === false || (code === 'declined' && job.order.method === 'claim');
+      if (!isDenied || this.#found !== undefined) return;
       job.deniedCalls++;
       audit.checkCounts(job);
     });

@@ -3,8 +3,8 @@ import type { Program } from '../step-world/program.ts';
 export type ClientKind = 'node' | 'page';
 
 export interface JobOrder {
-  /** `order` and `chat` have steps. `chat` and `count` are streams. */
-  readonly method: 'add' | 'count' | 'order' | 'chat' | 'forget';
+  /** `order` and `chat` have steps. `chat` and `count` are streams. `claim` declines in half of all states. */
+  readonly method: 'add' | 'claim' | 'count' | 'order' | 'chat' | 'forget';
   /** The two kinds have separate keys, so a job stays with one. */
   readonly kind: ClientKind;
   readonly hasKey: boolean;
@@ -29,7 +29,7 @@ export interface Tenure {
 export class Job {
   readonly id: number;
   readonly order: JobOrder;
-  /** The application's calls of its method, and how many of those were reported as not done. A resume is neither. */
+  /** The application's calls of its method, and how many of those were reported as not done, or declined without a change. A resume is neither. */
   calls = 0;
   deniedCalls = 0;
   resumes = 0;

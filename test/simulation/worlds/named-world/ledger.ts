@@ -7,7 +7,7 @@ import type { Job, JobInput } from './job.ts';
 import { node } from './library.ts';
 import type { Call } from './library.ts';
 
-export const methods = ['view', 'add', 'count', 'order', 'chat', 'forget'];
+export const methods = ['view', 'add', 'claim', 'count', 'order', 'chat', 'forget'];
 export const countedItems = 4;
 
 /** The user whose calls the application's `owner` turns down. Any other one can own a session. */
@@ -44,6 +44,11 @@ export function ledgerClass(books: Books, process: VirtualProcess, isNewer: bool
       const answer = `${label} at ${this.lines.push(label)}`;
       await work(books.jobIn(label));
       return answer;
+    }
+
+    claim(input: JobInput): Promise<string> {
+      if (this.lines.length % 2 === 1) throw new node.CallError('declined', 'It is taken.');
+      return this.add(input);
     }
 
     async *count({ label }: JobInput): AsyncGenerator<number> {

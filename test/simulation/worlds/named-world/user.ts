@@ -18,7 +18,7 @@ export function drawJob({ books, client }: Seat, given?: JobOrder['method']): Jo
   const { draw } = books;
   const drawn = drawProgram(draw);
   const withSteps = drawn.isStream ? 'chat' : 'order';
-  const method = given ?? draw.oneOf<JobOrder['method']>('add', 'add', 'count', withSteps, withSteps);
+  const method = given ?? draw.oneOf<JobOrder['method']>('add', 'claim', 'count', withSteps, withSteps);
   const program = method === withSteps ? drawn.program : [];
   return books.newJob({
     method,
