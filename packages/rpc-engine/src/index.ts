@@ -32,6 +32,8 @@ export { NamedCall } from './named/named-call.ts';
 export type { CallTry, MissedCalls } from './named/call-try.ts';
 export { abandonMethod, isHolderMethod, sessionIdMeta, unfinishedMethod } from './named/named-protocol.ts';
 export { closeCalls, NamedSession } from './named/named-session.ts';
+export { callCountOf } from './named/session-entry.ts';
+export type { CallCount } from './named/session-entry.ts';
 export type { FoundCall, UpkeepCall } from './named/upkeep-call.ts';
 export { CallScheduler, callLimitDefaults } from './server/call-scheduler.ts';
 export type { CallLimits } from './server/call-scheduler.ts';

@@ -1,5 +1,6 @@
 // What one try of a call in a named session passes on to the next, which may be at another holder.
 import type { CallPosition, PageLosses } from '../client/call-order.ts';
+import type { CallCount } from './session-entry.ts';
 
 /** One try of a call, at one holder. */
 export interface CallTry {
@@ -8,7 +9,7 @@ export interface CallTry {
   /** Earlier tries, any of which may have reached the store. */
   readonly tries: number;
   /** So many calls of the session had ended before its first try. Undefined if no other try can have written, or can do so meanwhile. */
-  readonly earlierCalls?: number | undefined;
+  readonly earlierCalls?: CallCount | undefined;
   /** Its first try began no sooner, on the holders' wall clock. */
   readonly sinceMs?: number | undefined;
   /** An earlier try has lost a race, so this one takes its turn before it runs. */
@@ -30,7 +31,7 @@ export interface CallTry {
 
 /** A try has had no effect, because the entry has forgotten calls that may be newer than its first try. */
 export interface MissedCalls {
-  /** The entry's count. The call is none of those that it still has. Undefined unless the caller was admitted. */
-  readonly endedCalls?: number | undefined;
+  /** The entry's count. The call is none of those that it still has. Undefined if the caller may not know it, and can keep its own. */
+  readonly endedCalls?: CallCount | undefined;
   readonly hasLostRace: boolean;
 }

@@ -4,8 +4,8 @@ import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { randomName } from '../server/session-history.ts';
 import type { HolderParts, StoreResult } from './holder-parts.ts';
-import { decodeEntry, encodeEntry, maxEndedCalls, noEntry } from './session-entry.ts';
-import type { SessionEntry } from './session-entry.ts';
+import { callCountOf, decodeEntry, encodeEntry, maxEndedCalls, noEntry } from './session-entry.ts';
+import type { CallCount, SessionEntry } from './session-entry.ts';
 
 const operationTimeoutMs = 3_000;
 const retryDelayMs = { min: 10, max: 500 };
@@ -48,8 +48,8 @@ export class EntryAccess {
    * - `lasting`: so many calls have ended since that the entry cannot tell.
    */
   #doubt: Doubt = 'none';
-  /** Defined if another try may end the call. It is not among the session's first `checkedCalls` ended calls. */
-  #watched: { readonly id: string; readonly sinceMs: number; checkedCalls: number } | undefined;
+  /** Defined if another try may end the call. It is none of the ended calls that `checked` counts. */
+  #watched: { readonly id: string; readonly sinceMs: number; checked: CallCount } | undefined;
 
   constructor(parts: HolderParts, sessionId: string, owner: AccessOwner) {
     this.#parts = parts;
@@ -73,8 +73,15 @@ export class EntryAccess {
   /** The entry has forgotten calls that no read has checked, and the watched call may be one of them. */
   get hasMissedCalls(): boolean {
     if (this.#watched === undefined) return false;
-    const [{ checkedCalls, sinceMs }, { endedCount, forgottenAtMs = 0 }] = [this.#watched, this.entry];
-    return endedCount - checkedCalls > maxEndedCalls && forgottenAtMs + maxClockSkewMs > sinceMs;
+    if (this.wasRemoved) return true;
+    const [{ checked, sinceMs }, { endedCount, forgottenAtMs = 0 }] = [this.#watched, this.entry];
+    return endedCount - checked.count > maxEndedCalls && forgottenAtMs + maxClockSkewMs > sinceMs;
+  }
+
+  /** The application has removed the entry that the watched call has known, with all its ended calls. */
+  get wasRemoved(): boolean {
+    const entryId = this.#watched?.checked.entryId;
+    return entryId !== undefined && entryId !== this.entry.id;
   }
 
   get obstacle(): string | undefined {
@@ -87,8 +94,8 @@ export class EntryAccess {
    * @param earlierCalls so many had ended before it began
    * @param sinceMs it began no sooner, on the wall clock
    */
-  watchCall(id: string, earlierCalls: number, sinceMs = -Infinity): void {
-    this.#watched = { id, sinceMs, checkedCalls: earlierCalls };
+  watchCall(id: string, earlierCalls: CallCount, sinceMs = -Infinity): void {
+    this.#watched = { id, sinceMs, checked: earlierCalls };
   }
 
   read(onRead: () => void): void {
@@ -168,10 +175,9 @@ export class EntryAccess {
   }
 
   #checkEndedCalls(): void {
-    const [watched, { ended, endedCount }] = [this.#watched, this.entry];
-    if (watched === undefined) return;
-    if (endedCount < watched.checkedCalls) watched.checkedCalls = 0; // the application has removed the entry since
-    if (!this.hasMissedCalls && !ended.some(({ id }) => id === watched.id)) watched.checkedCalls = endedCount;
+    const [watched, { entry }] = [this.#watched, this];
+    if (watched === undefined || this.hasMissedCalls) return;
+    if (!entry.ended.some(({ id }) => id === watched.id)) watched.checked = callCountOf(entry);
   }
 
   #operate<Value>(

@@ -14,8 +14,8 @@ import { NamedRun } from './named-run.ts';
 import type { RunEnd, RunOwner } from './named-run.ts';
 import { endOf, nextMove } from './next-move.ts';
 import type { Move, Standing } from './next-move.ts';
-import { isLive, leaseMs, withEnded, withOpenDropped, withTurn } from './session-entry.ts';
-import type { EndedCall, OpenCall, SessionEntry } from './session-entry.ts';
+import { callCountOf, isLive, leaseMs, withEnded, withOpenDropped, withTurn } from './session-entry.ts';
+import type { CallCount, EndedCall, OpenCall, SessionEntry } from './session-entry.ts';
 import { StoreCall } from './store-call.ts';
 import type { CallHome } from './store-call.ts';
 
@@ -49,7 +49,7 @@ export class NamedCall extends StoreCall implements RunOwner {
   /** Defined if it has failed only for that. Its caller may be able to rule out that the call is one of them. */
   missedCalls: MissedCalls | undefined;
   readonly #attempt: CallTry;
-  #earlierCalls: number | undefined;
+  #earlierCalls: CallCount | undefined;
   /** The entry has had it as its open call, and it is not known to have ended. */
   #isOpen: boolean;
   #run: NamedRun | undefined;
@@ -274,7 +274,7 @@ export class NamedCall extends StoreCall implements RunOwner {
 
   protected decide(): void {
     const { entry } = this.access;
-    this.#earlierCalls ??= entry.endedCount;
+    this.#earlierCalls ??= callCountOf(entry);
     const mayOverrideStop = this.#attempt.resumes === undefined || this.#attempt.resumesStopped === true;
     if (this.#decisions++ === 0 && this.tries === 0 && mayOverrideStop && entry.open?.isStopped === true)
       this.#knownStop = entry.open.caller;
@@ -283,7 +283,7 @@ export class NamedCall extends StoreCall implements RunOwner {
     this.mayOnlyRead = standing.mayBeForgotten;
     if (move.type === 'start') this.#start(false);
     else if (move.type === 'conclude') this.#conclude(move.ended);
-    else if (this.#isAdmitted || this.#needsClock(move)) this.#make(move);
+    else if (this.#isAdmitted || this.#isOutOfDate(move)) this.#make(move);
     else this.#check(undefined, () => this.#make(move));
   }
 
@@ -337,10 +337,10 @@ export class NamedCall extends StoreCall implements RunOwner {
     };
   }
 
-  /** A page that learns the time can mostly go on. That is no secret, so the hooks need not be asked. */
-  #needsClock(move: Move): boolean {
-    const lacksClock = this.order.page !== undefined && this.#attempt.sinceMs === undefined;
-    return lacksClock && this.#hasOnlyMissedCalls(move);
+  /** A page can mostly go on once it learns the time, or that its entry is gone. Neither is a secret, so the hooks need not be asked. */
+  #isOutOfDate(move: Move): boolean {
+    const isBehind = this.#attempt.sinceMs === undefined || this.access.wasRemoved;
+    return this.order.page !== undefined && isBehind && this.#hasOnlyMissedCalls(move);
   }
 
   #hasOnlyMissedCalls(move: Move): boolean {
@@ -372,7 +372,8 @@ export class NamedCall extends StoreCall implements RunOwner {
   #make(move: Exclude<Move, { type: 'start' | 'conclude' }>): void {
     if (move.type === 'wait') return this.#wait();
     if (move.type === 'fail') {
-      const endedCalls = this.#isAdmitted ? this.access.entry.endedCount : undefined;
+      const publicCount = this.access.wasRemoved ? { count: 0 } : undefined;
+      const endedCalls = this.#isAdmitted ? callCountOf(this.access.entry) : publicCount;
       if (this.#hasOnlyMissedCalls(move)) this.missedCalls = { endedCalls, hasLostRace: this.#isWriter };
       this.#isOpen = move.reason === 'stopped';
       return this.end(refusedMove(move.reason, this.order.method));

@@ -57,6 +57,8 @@ export interface EndedCall {
 }
 
 export interface SessionEntry {
+  /** Random, and set with the first ended call. It tells the entry from a removed one of the same name. */
+  readonly id?: string | undefined;
   /** The sealed cookie in base64. Null if the session was deleted, or has not been changed yet. */
   readonly state: string | null;
   readonly open?: OpenCall | undefined;
@@ -70,7 +72,17 @@ export interface SessionEntry {
   readonly forgottenAtMs?: number | undefined;
 }
 
+/** How many calls had ended in an entry. That says nothing about another entry. */
+export interface CallCount {
+  readonly entryId?: string | undefined;
+  readonly count: number;
+}
+
 export const noEntry: SessionEntry = { state: null, ended: [], endedCount: 0 };
+
+export function callCountOf({ id, endedCount }: SessionEntry): CallCount {
+  return { entryId: id, count: endedCount };
+}
 
 /** A lease far in the future is from a wrong clock, and would block the session for that long. */
 export function isLive(lease: Lease | undefined, nowMs: number): boolean {
@@ -87,7 +99,7 @@ export function withEnded(entry: SessionEntry, call: EndedCall): SessionEntry {
     ended.unshift(keepsAnswer ? each : { ...each, answer: undefined });
   }
   const forgottenAtMs = all.at(-maxEndedCalls - 1)?.atMs ?? entry.forgottenAtMs;
-  return { ...entry, ended, endedCount: entry.endedCount + 1, forgottenAtMs };
+  return { ...entry, id: entry.id ?? call.holder, ended, endedCount: entry.endedCount + 1, forgottenAtMs };
 }
 
 /** Gives this holder the next turn, or renews that. @returns undefined if another holder has it, or if no renewal is due */
@@ -131,8 +143,9 @@ const isText = (value: unknown): boolean => typeof value === 'string' && value !
 const isNumber = (value: unknown): boolean => typeof value === 'number';
 
 function isEntry(entry: Fields): entry is Fields & SessionEntry {
-  const { state, open, next, ended, endedCount, forgottenAtMs = 0 } = entry;
+  const { id, state, open, next, ended, endedCount, forgottenAtMs = 0 } = entry;
   return (
+    (id === undefined || isText(id)) &&
     (state === null ? open === undefined : isText(state)) &&
     (open === undefined || isOpenCall(open)) &&
     (next === undefined || isLease(next)) &&

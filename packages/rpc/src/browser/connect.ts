@@ -203,7 +203,8 @@ function proxyOf(target: Target, entryName: string): object {
       checkSession(options);
       const { id } = options;
       const session = new PageSession(entryName, options);
-      const named = id === undefined ? id : { id, clock: target.link.clock, endedCalls: 0, stops: new Map() };
+      const named =
+        id === undefined ? id : { id, clock: target.link.clock, endedCalls: { count: 0 }, stops: new Map() };
       return proxyOf({ ...target, group: new CallGroup(target.group), session, named }, entryName);
     },
     [getTarget]: () => target,

@@ -1,5 +1,5 @@
 // The frames that a relay sends to the browser client. On the wire, each is a flat JSON object without its `type`.
-import type { MissedCalls, PageLosses, StepStatus } from '@rserpool/rpc-engine';
+import type { CallCount, MissedCalls, PageLosses, StepStatus } from '@rserpool/rpc-engine';
 
 export type Frame = UpdateFrame | NewSessionFrame | PauseFrame | MissFrame | OverloadedFrame;
 
@@ -102,7 +102,7 @@ interface NamedUpdate {
   /** With either of the other members: the relay's wall clock. */
   readonly clockMs?: number;
   /** With a result: how many calls of the named session have ended. Later calls send that as `earlierCalls`. */
-  readonly endedCalls?: number;
+  readonly endedCalls?: CallCount;
   /** With the error `perhaps-done`: this request has had no effect. The client repeats it if that can help. */
   readonly missedCalls?: MissedCalls;
 }

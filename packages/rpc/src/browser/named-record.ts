@@ -1,4 +1,4 @@
-import type { MissedCalls } from '@rserpool/rpc-engine';
+import type { CallCount, MissedCalls } from '@rserpool/rpc-engine';
 import { randomName } from './call-record.ts';
 import type { Update } from './frames.ts';
 import type { PageRequest } from './protocol.ts';
@@ -15,7 +15,7 @@ export interface NamedHandle {
   /** Shared by all sessions of a client. */
   readonly clock: RelayClock;
   /** How many of its calls had ended when a relay last said so. */
-  endedCalls: number;
+  endedCalls: CallCount;
   /** Calls whose Stop no relay has confirmed, each with the delivery that is under way. */
   readonly stops: Map<NamedRecord, Promise<unknown> | undefined>;
   /** The stream with steps that this page is reading. */
@@ -52,7 +52,7 @@ export class NamedRecord {
   /** Requests that may have had an effect. */
   #requests = 0;
   /** When the first of them left, and how many of the session's calls had ended by then. */
-  #start = { moment: now(), earlierCalls: 0 };
+  #start = { moment: now(), earlierCalls: { count: 0 } };
   /** That moment on the relays' clock. */
   #sinceMs: number | undefined;
   #hasLostRace: boolean | undefined;

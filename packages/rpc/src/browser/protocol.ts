@@ -1,6 +1,6 @@
 // What a page and a relay, which is a gateway or a `handler`, tell each other (docs/reference/formats/calls.md). The page holds all that a call needs,
 // so any relay can continue it. Values are texts of core's codec.
-import type { PageLosses } from '@rserpool/rpc-engine';
+import type { CallCount, PageLosses } from '@rserpool/rpc-engine';
 
 export const requestType = 'application/vnd.rserpool.call+json';
 /** One frame (frames.ts) in each event. Most proxies do not buffer this type. */
@@ -59,7 +59,7 @@ export interface NamedTry {
   /** The session's id. */
   readonly session: string;
   /** The call is none of the session's first so many ended calls. A request that arrives late then cannot run a forgotten call again. */
-  readonly earlierCalls: number;
+  readonly earlierCalls: CallCount;
   /** The call's first request left no sooner, on the relays' wall clock. Undefined until the page has heard their time. */
   readonly sinceMs?: number | undefined;
   /** An earlier request has lost a race, so this one takes its turn before it runs. */

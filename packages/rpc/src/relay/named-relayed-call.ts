@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import {
   NamedCall,
   NamedSession,
+  callCountOf,
   callFailures,
   encodeValue,
   isHolderMethod,
@@ -287,7 +288,7 @@ export class NamedRelayedCall implements CallObserver, FrameSource, RelayedRun {
     if (call === undefined) return;
     const clockMs = call.nowMs;
     if (missedCalls !== undefined) this.writer.add({ clockMs, missedCalls });
-    else if ('result' in outcome) this.writer.add({ clockMs, endedCalls: call.access.entry.endedCount });
+    else if ('result' in outcome) this.writer.add({ clockMs, endedCalls: callCountOf(call.access.entry) });
   }
 
   #tellWait(waits: string): void {

@@ -151,8 +151,9 @@ function knownMembers(
 
 function knownOfNamed(named: NamedTry): NamedTry {
   const { session, sinceMs, resumes, stopAfter, stream } = named;
+  const { entryId, count } = named.earlierCalls;
   // Such a request is answered before the hooks. A stranger must not find the session's count by trying numbers.
-  const earlierCalls = sinceMs === undefined ? 0 : named.earlierCalls;
+  const earlierCalls = sinceMs === undefined ? { count: 0 } : { entryId, count };
   const [hasLostRace, resumesStopped] = [named.hasLostRace === true, named.resumesStopped === true];
   return { session, earlierCalls, sinceMs, hasLostRace, resumes, resumesStopped, stopAfter, stream };
 }
@@ -212,10 +213,11 @@ function isRequest(body: unknown): body is PageRequest {
 
 function isNamedTry(token: unknown): boolean {
   const { session, earlierCalls, sinceMs = 0, resumes = '', stopAfter = 0, stream = '' } = token as Fields;
+  const { entryId = '', count } = Object(earlierCalls) as Fields;
   return (
     isText(session) &&
-    [earlierCalls, sinceMs, stopAfter].every(isCount) &&
-    [resumes, stream].every((id) => isText(id, 64))
+    [count, sinceMs, stopAfter].every(isCount) &&
+    [entryId, resumes, stream].every((id) => isText(id, 64))
   );
 }
 

@@ -154,6 +154,53 @@ test('a slow call that has lost to more calls than the session remembers goes ne
   expect([await added, await later]).toEqual([71, 72]);
 });
 
+test.each([0, 75])(
+  "a page's count of a removed entry proves nothing after %i changes of the next one",
+  async (changes) => {
+    const site = chatSite();
+    const chat = site.open();
+    await addMany(site, 20);
+    await chat.read();
+    site.network.intercept = async (deliver) => {
+      await (await deliver()).text();
+      site.store.entries.clear();
+      await addMany(site, changes);
+      return reset();
+    };
+    const end = await chat.pay('one').catch(verdictOf);
+    expect([end, await countOf(site, 'one'), site.steps().length]).toEqual(['perhaps-done', 0, 3]);
+  },
+);
+
+test('a page that has known a removed entry pays once in the next one', async () => {
+  const site = chatSite();
+  const chat = site.open();
+  await addMany(site, 20);
+  await chat.read();
+  site.store.entries.clear();
+  site.network.intercept = async function loseAnswer(deliver) {
+    const response = await deliver();
+    await response.clone().text();
+    if (site.steps().length === 0) {
+      site.network.intercept = loseAnswer;
+      return response;
+    }
+    await addMany(site, 75);
+    return reset();
+  };
+  const end = await chat.pay('one').catch(verdictOf);
+  expect([end, await countOf(site, 'one'), site.steps().length]).toEqual(['perhaps-done', 1, 3]);
+});
+
+test('a page goes on after its entry was removed, and no hook sees that', async () => {
+  const seen: string[] = [];
+  const site = chatSite(4, { around: (call: Call, next) => (seen.push(call.method), next()) });
+  const chat = site.open();
+  await chat.add('old');
+  site.store.entries.clear();
+  expect([await chat.add('new'), seen]).toEqual([1, ['add', 'add']]);
+});
+
 test('a stranger does not learn how many calls a session has had', async () => {
   const site = chatSite();
   await addMany(site);

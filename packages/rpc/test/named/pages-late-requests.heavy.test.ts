@@ -2,6 +2,7 @@
 import { deferred } from '@rserpool/pool/internal';
 import { expect, test } from 'vitest';
 import { verdictOf } from '../steps/stop-support.ts';
+import { itemsOf } from '../web-app.ts';
 import { chatSite } from './chat-site.ts';
 
 type Site = ReturnType<typeof chatSite>;
@@ -116,7 +117,7 @@ test('a retried subscription outlasts more changes than the session remembers', 
   const site = chatSite();
   const held = site.hold('watch');
   site.network.intercept = reset;
-  const items = Array.fromAsync(site.open().watch());
+  const items = itemsOf(site.open().watch());
   await held.started;
   const other = site.open();
   for (let turn = 0; turn < 70; turn++) await other.add('other');
