@@ -157,6 +157,8 @@ export class NamedRelayedCall implements CallObserver, FrameSource, RelayedRun {
 
   onAttempt(): void {
     this.#tellWait('');
+    // A run that has taken the call over may replay items before it writes. A page that leaves at one of them has to send a Stop.
+    if (this.#methodCall?.hasStoredSteps === true) this.writer.add(this.#opening);
   }
 
   onStream(): void {

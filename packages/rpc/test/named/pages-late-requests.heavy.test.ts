@@ -1,5 +1,6 @@
 // A retry may be answered without a change. The request before it must not take effect afterwards.
 import { deferred } from '@rserpool/pool/internal';
+import { unfinished } from 'rserpool/rpc/browser';
 import { expect, test } from 'vitest';
 import { verdictOf } from '../steps/stop-support.ts';
 import { itemsOf } from '../web-app.ts';
@@ -123,4 +124,16 @@ test('a retried subscription outlasts more changes than the session remembers', 
   for (let turn = 0; turn < 70; turn++) await other.add('other');
   held.end();
   expect(await items).toEqual(['watching', 'over']);
+});
+
+test('break stops a stream with steps that the page knows only from its retry', async () => {
+  const site = chatSite();
+  const chat = site.open();
+  site.network.intercept = async (deliver) => {
+    const response = await deliver();
+    for await (const chunk of response.body ?? []) if (Buffer.from(chunk).includes('"item"')) break;
+    return reset();
+  };
+  const items = await itemsOf(chat.ask(3), 1);
+  expect([await unfinished(chat), await chat.read(), site.steps()]).toEqual([undefined, items, []]);
 });
