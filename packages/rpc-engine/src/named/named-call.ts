@@ -8,13 +8,14 @@ import { maxRememberedKeys } from '../server/finished-keys.ts';
 import { fromBase64 } from '../value-notes.ts';
 import type { CallTry, MissedCalls } from './call-try.ts';
 import type { EntryChange } from './entry-access.ts';
+import { entryAfter } from './move-writes.ts';
 import { blockedIn, leftInConflict, outcomeOf, refusedMove } from './named-failures.ts';
 import type { OpenedAnswer } from './named-protocol.ts';
 import { NamedRun } from './named-run.ts';
 import type { RunEnd, RunOwner } from './named-run.ts';
 import { endOf, nextMove } from './next-move.ts';
 import type { Move, Standing } from './next-move.ts';
-import { callCountOf, isLive, leaseMs, withEnded, withOpenDropped, withTurn } from './session-entry.ts';
+import { callCountOf, isLive, withTurn } from './session-entry.ts';
 import type { CallCount, EndedCall, OpenCall, SessionEntry } from './session-entry.ts';
 import { StoreCall } from './store-call.ts';
 import type { CallHome } from './store-call.ts';
@@ -380,7 +381,7 @@ export class NamedCall extends StoreCall implements RunOwner {
     }
     const change = (entry: SessionEntry): SessionEntry | undefined => {
       const now = nextMove(entry, this.#standing, this.nowMs);
-      return now.type === move.type ? this.#entryAfter(now, entry) : undefined;
+      return now.type === move.type ? entryAfter(now, entry, this) : undefined;
     };
     this.access.update(change, () => {
       const { open } = this.access.entry;
@@ -390,27 +391,6 @@ export class NamedCall extends StoreCall implements RunOwner {
       if (open.isStopped !== this.isStopped) this.decide();
       else this.#start(true);
     });
-  }
-
-  #entryAfter(move: Move, entry: SessionEntry): SessionEntry {
-    const { id, caller, tries, holder, isStopped, nowMs } = this;
-    if (move.type !== 'take-over' && move.type !== 'halt')
-      return withEnded(entry, { id, holder, atMs: nowMs, outcome: 'withdrawn' });
-    const untilMs = move.type === 'halt' ? 0 : nowMs + leaseMs;
-    const steps = move.type === 'take-over' && isStopped ? 'uninterrupted' : move.open.steps;
-    const isUnattended = this.isUnattended || undefined;
-    const open = {
-      ...move.open,
-      id,
-      caller,
-      tries,
-      holder,
-      untilMs,
-      isStopped,
-      isUnattended,
-      steps,
-    } as const;
-    return { ...(move.open.id === id ? entry : withOpenDropped(entry, holder, nowMs)), open };
   }
 
   /** Takes the next turn if that is free, and reads the entry again after a pause. */

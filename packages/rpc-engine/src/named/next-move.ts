@@ -38,6 +38,8 @@ export type Move =
   | { readonly type: 'halt'; readonly open: OpenCall }
   /** Keep a call that was stopped before its first write from making one. */
   | { readonly type: 'withdraw' }
+  /** Keep its earlier tries from continuing a stopped call, before it refuses to do that itself. */
+  | { readonly type: 'supersede' }
   | { readonly type: 'conclude'; readonly ended: EndedCall }
   | { readonly type: 'fail'; readonly reason: Refusal };
 
@@ -49,13 +51,15 @@ export function nextMove(entry: SessionEntry, call: Standing, nowMs: number): Mo
   if (ended !== undefined) return { type: 'conclude', ended };
   if (call.purpose === 'call' && call.tries < endedTries(entry, call))
     return { type: 'fail', reason: 'superseded' };
-  if (open?.id === call.id)
-    return call.purpose === 'call' ? moveForOwnCall(open, call, nowMs) : moveForStop(open, call, nowMs);
+  if (open?.id === call.id) {
+    if (call.purpose !== 'call') return moveForStop(open, call, nowMs);
+    return mayContinue(open, call) ? moveForOwnCall(open, call, nowMs) : refuseStopped(entry, call);
+  }
   if (call.mayBeForgotten)
     return call.mayBeSubscription ? { type: 'start' } : { type: 'fail', reason: 'forgotten' };
   if (call.purpose === 'stop') return { type: 'withdraw' };
   if (open !== undefined && open.id === call.repeats && isFree(open, call, nowMs) && call.purpose === 'call')
-    return mayContinue(open, call) ? { type: 'take-over', open } : { type: 'fail', reason: 'stopped' };
+    return mayContinue(open, call) ? { type: 'take-over', open } : refuseStopped(entry, call);
   // Losers of a race take turns, or all of them would run again for each change.
   const hasTurn = entry.next?.holder === call.holder && !isLive(open, nowMs);
   return call.isWriter && !hasTurn ? { type: 'wait' } : { type: 'start' };
@@ -65,9 +69,10 @@ export function endOf({ ended }: SessionEntry, call: Pick<Standing, 'id'>): Ende
   return ended.findLast(({ id, outcome }) => id === call.id && outcome !== 'unchanged');
 }
 
-/** How many tries of this caller must not write any more, because a later one has answered without a change. */
-export function endedTries({ ended }: SessionEntry, call: Pick<Standing, 'caller'>): number {
-  return ended.findLast(({ id, outcome }) => id === call.caller && outcome === 'unchanged')?.tries ?? 0;
+/** How many tries of this caller must not write any more, because a later one has had the open call, or has answered without a change. */
+export function endedTries({ open, ended }: SessionEntry, { caller }: Pick<Standing, 'caller'>): number {
+  const unchanged = ended.findLast(({ id, outcome }) => id === caller && outcome === 'unchanged');
+  return Math.max(unchanged?.tries ?? 0, open?.caller === caller ? open.tries : 0);
 }
 
 /** Whether another holder has the right to the next change. */
@@ -81,7 +86,6 @@ function isFree(open: OpenCall, call: Standing, nowMs: number): boolean {
 }
 
 function moveForOwnCall(open: OpenCall, call: Standing, nowMs: number): Move {
-  if (!mayContinue(open, call)) return { type: 'fail', reason: 'stopped' };
   if (!isLive(open, nowMs) || (open.isStream && isFree(open, call, nowMs)))
     return { type: 'take-over', open };
   if (open.isStopped) return { type: 'wait' };
@@ -101,6 +105,10 @@ function moveForStop(open: OpenCall, call: Standing, nowMs: number): Move {
   const isHalted = open.isStopped && open.untilMs === 0 && open.caller === call.caller;
   if (isHalted) return { type: 'fail', reason: 'stopped' };
   return needsDeparture(open.steps, open.isStream) ? { type: 'take-over', open } : { type: 'halt', open };
+}
+
+function refuseStopped(entry: SessionEntry, call: Standing): Move {
+  return endedTries(entry, call) < call.tries ? { type: 'supersede' } : { type: 'fail', reason: 'stopped' };
 }
 
 function mayContinue(open: OpenCall, { knownStop, caller }: Standing): boolean {

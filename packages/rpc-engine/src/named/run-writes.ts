@@ -1,7 +1,14 @@
 import type { StepStatus } from '../call-messages.ts';
 import type { EntryAccess } from './entry-access.ts';
 import { endedTries, endOf, mustYield } from './next-move.ts';
-import { isLive, leaseMs, withEnded, withOpenDropped, withStateDeleted } from './session-entry.ts';
+import {
+  isLive,
+  leaseMs,
+  withEnded,
+  withOpenDropped,
+  withStateDeleted,
+  withTriesEnded,
+} from './session-entry.ts';
 import type { SessionEntry } from './session-entry.ts';
 
 /** The call for which a run writes. */
@@ -119,14 +126,14 @@ export class RunWrites {
    * It waits for nobody, and is overtaken only if one of them may have written.
    */
   endEarlierTries(onEnd: (isStored: boolean) => void): void {
-    const { access, id, caller, tries, holder, isStream, mayOnlyRead } = this.#writer;
+    const { access, id, caller, tries, isStream, mayOnlyRead } = this.#writer;
     if (tries === 0 || mayOnlyRead) return onEnd(true);
     // A subscription may outlast any number of changes.
     const mayHaveWritten = (entry: SessionEntry): boolean =>
       (access.hasMissedCalls && !isStream) || entry.open?.id === id || endOf(entry, { id }) !== undefined;
     const change = (entry: SessionEntry): SessionEntry | undefined => {
       if (mayHaveWritten(entry) || endedTries(entry, { caller }) >= tries) return undefined;
-      return withEnded(entry, { id: caller, holder, atMs: this.#writer.nowMs, outcome: 'unchanged', tries });
+      return withTriesEnded(entry, this.#writer, this.#writer.nowMs);
     };
     access.update(change, (isWritten) => onEnd(isWritten || !mayHaveWritten(access.entry)));
   }

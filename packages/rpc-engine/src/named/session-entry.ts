@@ -102,6 +102,15 @@ export function withEnded(entry: SessionEntry, call: EndedCall): SessionEntry {
   return { ...entry, id: entry.id ?? call.holder, ended, endedCount: entry.endedCount + 1, forgottenAtMs };
 }
 
+/** Keeps the tries before this one from writing. */
+export function withTriesEnded(
+  entry: SessionEntry,
+  { caller, tries, holder }: Pick<OpenCall, 'caller' | 'tries' | 'holder'>,
+  atMs: number,
+): SessionEntry {
+  return withEnded(entry, { id: caller, holder, atMs, outcome: 'unchanged', tries });
+}
+
 /** Gives this holder the next turn, or renews that. @returns undefined if another holder has it, or if no renewal is due */
 export function withTurn(entry: SessionEntry, holder: string, nowMs: number): SessionEntry | undefined {
   const { next } = entry;

@@ -121,6 +121,8 @@ interface ChatSite {
   readonly drain: (instance: number, timeoutMs: number) => Promise<void> | undefined;
   readonly steps: () => string[];
   readonly keysOf: (step: string) => number;
+  /** The next run of the step throws. */
+  readonly failOnce: (step: string) => void;
   /** The next run of the step waits until the test lets it end. */
   readonly hold: (step: string) => { started: Promise<StepRun>; end: () => void };
 }
@@ -194,6 +196,12 @@ export function chatSite(count = 4, more: Partial<HandlerOptions<object, unknown
     drain: (instance: number, timeoutMs: number) => instances[instance]?.route.drain(timeoutMs),
     steps: () => runs.map(({ name }) => name),
     keysOf: (step: string) => new Set(runs.filter(({ name }) => name === step).map((run) => run.key)).size,
+    failOnce: (step: string) => {
+      during[step] = () => {
+        during[step] = undefined;
+        throw new Error('the service is down');
+      };
+    },
     hold: (step: string) => {
       const [started, ended] = [deferred<StepRun>(), deferred<undefined>()];
       during[step] = (run) => {

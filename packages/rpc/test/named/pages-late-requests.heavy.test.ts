@@ -1,6 +1,7 @@
 // A retry may be answered without a change. The request before it must not take effect afterwards.
 import { deferred } from '@rserpool/pool/internal';
-import { unfinished } from 'rserpool/rpc/browser';
+import { until } from '@rserpool/testkit/until';
+import { type CallError, unfinished } from 'rserpool/rpc/browser';
 import { expect, test } from 'vitest';
 import { verdictOf } from '../steps/stop-support.ts';
 import { itemsOf } from '../web-app.ts';
@@ -136,4 +137,36 @@ test('break stops a stream with steps that the page knows only from its retry', 
   };
   const items = await itemsOf(chat.ask(3), 1);
   expect([await unfinished(chat), await chat.read(), site.steps()]).toEqual([undefined, items, []]);
+});
+
+test('a late request does not finish a call that its retry has left unfinished', async () => {
+  const site = chatSite();
+  const chat = site.open();
+  const arrive = delayNextRequest(site);
+  site.failOnce('charge');
+  expect(await chat.pay('one').catch(verdictOf)).toBe('unfinished, unfinished');
+  await arrive();
+  expect([await chat.read(), site.steps()]).toEqual([[], ['quote', 'charge']]);
+});
+
+test('a late request does not resume a stopped call after its retry was refused', async () => {
+  const site = chatSite();
+  const held = site.hold('charge');
+  const stop = new AbortController();
+  const paid = site
+    .open()
+    .pay('one', { signal: stop.signal })
+    .catch((thrown: unknown) => (thrown as CallError).done);
+  await held.started;
+  stop.abort();
+  await until(() => site.store.written.some((value) => value.includes('"isStopped":true')));
+  held.end();
+  await paid;
+  const chat = site.open();
+  const open = await unfinished(chat);
+  const arrive = delayNextRequest(site);
+  expect(await Promise.resolve(open?.resume()).catch(verdictOf)).toBe('unfinished, unfinished');
+  await arrive();
+  expect([await chat.read(), site.steps()]).toEqual([[], ['quote', 'charge']]);
+  expect(await open?.resume()).toBe(1);
 });
