@@ -117,6 +117,7 @@ describe('ENRP', () => {
   beforeEach(() => {
     peer = new FakePeer(world, 'p5', 5);
     peer.connect('r1');
+    peer.send({ ...peer.presence(false), receiverId: 1 });
     world.clock.runFor(100);
     peer.received.length = 0;
   });

@@ -34,6 +34,8 @@ export class EnrpLink {
   denial: string | undefined;
   /** A message has arrived. From then on, messages with another sender's identifier are refused. */
   isBound = false;
+  /** The other side has sent a message to this registrar's identifier. Announcements name no receiver. */
+  knowsOwnId = false;
   /** The other side has sent a presence, which is the only message that names its operation scope. */
   hasSentPresence = false;
   /** A peer with wrong identifiers gets only one error message. */

@@ -25,6 +25,7 @@ export class EnrpService {
       this.#refuse(link, message);
       return;
     }
+    link.knowsOwnId ||= message.receiverId === this.#core.id;
     const { introductions, mentorHunt, peers } = this.#core.enrp;
     const isFromSuccessor = !link.isBound && link.peerId !== undefined && link.peerId !== message.senderId;
     if (!link.isBound) {
@@ -74,17 +75,19 @@ export class EnrpService {
   }
 
   /** Identifiers must match the association, so that no registrar can speak for another one. */
-  #isCredible(link: EnrpLink, message: EnrpMessage): boolean {
-    const { senderId, receiverId } = message;
+  #isCredible(link: EnrpLink, { senderId, receiverId }: EnrpMessage): boolean {
+    return this.#isFromPeer(link, senderId) && (receiverId === 0 || receiverId === this.#core.id);
+  }
+
+  #isFromPeer(link: EnrpLink, senderId: number): boolean {
     if (senderId === 0 || senderId === this.#core.id) return false;
-    if (receiverId !== 0 && receiverId !== this.#core.id) return false;
     return !link.isBound || link.peerId === senderId;
   }
 
   #refuse(link: EnrpLink, message: EnrpMessage): void {
     const { senderId, receiverId, type } = message;
     // After a restart with a new identifier, peers call for the old one until the error below reaches them. That is routine.
-    const isForPredecessor = !link.isBound && senderId !== 0 && senderId !== this.#core.id;
+    const isForPredecessor = !link.knowsOwnId && this.#isFromPeer(link, senderId);
     if (!isForPredecessor) this.#core.statistics.identifiersRefused++;
     this.#core.host.log('debug', 'ENRP identifiers refused', { senderId, receiverId, peerId: link.peerId });
     if (link.hasReportedError || type === 'error') return;
