@@ -1,3 +1,4 @@
+import { returnOnce } from './return-once.ts';
 import { startTimer } from './timers.ts';
 
 /** How long a stream may wait for its reader before `onUnread` is called. */
@@ -34,10 +35,10 @@ export function answerOf(call: CallOutput, onUnread?: () => void): Answer {
       isAtItem = next.done !== true;
       return next;
     },
-    async return() {
+    return: returnOnce(async () => {
       await call.leave(isAtItem);
       return { done: true, value: undefined };
-    },
+    }),
   };
   const stream = {
     [Symbol.asyncIterator]() {

@@ -2,6 +2,7 @@ import { callFailures } from '@rserpool/rpc-engine';
 import { ErrorCode } from '@rserpool/pool';
 import { IncomingQueue } from '@rserpool/runtime';
 import { notAStream } from '../browser/protocol.ts';
+import { returnOnce } from '../browser/return-once.ts';
 import { CallError, errorOfCall, retraced } from '../calls/call-error.ts';
 import { isStream } from '../calls/hooks.ts';
 import type { CallRequest } from './call-request.ts';
@@ -99,7 +100,7 @@ export class ItemReader {
     ));
   }
 
-  #iterate(result: Promise<unknown>): AsyncIterator<unknown, undefined> {
+  #iterate(result: Promise<unknown>): AsyncIterator<unknown> {
     const queue = (this.#queue ??= itemQueue());
     const fail = (error: unknown): void =>
       queue.end(error instanceof Error ? error : new Error(String(error)));
@@ -121,11 +122,11 @@ export class ItemReader {
     };
     return {
       next,
-      return: async () => {
+      return: returnOnce(async () => {
         this.hasLeft = true;
         await this.call?.leave();
         return { done: true, value: undefined };
-      },
+      }),
     };
   }
 }

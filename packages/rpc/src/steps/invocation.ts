@@ -1,6 +1,7 @@
 import { usageError } from '@rserpool/rpc-engine';
 import type { ServedCall } from '@rserpool/rpc-engine';
 import { formatThrown, never } from '@rserpool/pool/internal';
+import { returnOnce } from '../browser/return-once.ts';
 import { isCausedByDiscard, runScope } from './discarded-rejections.ts';
 import type { RunScope } from './discarded-rejections.ts';
 import type { Source } from './running-step.ts';
@@ -103,7 +104,7 @@ export class Invocation implements RunScope {
     const parts = this.#open()?.stream(name, source, options);
     const iterator: AsyncIterableIterator<unknown> = {
       next: () => this.#guard(this.isDiscarded ? undefined : parts?.next(), name),
-      return: () => this.#guard(parts?.return(undefined), name),
+      return: returnOnce(() => this.#guard(parts?.return(undefined), name)),
       [Symbol.asyncIterator]: () => iterator,
     };
     return iterator;
