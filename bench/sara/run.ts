@@ -1,6 +1,6 @@
-// What it costs to relay the streams of calls: by the process ('proxy') and by the kernel. It needs root for three network namespaces. `directUs` is
-// the processor time of a packet from speaker to listener without a relay, in all processes, `relayUs` what the relay adds, and `perCore` how many packets a
-// core can relay in a second. The kernel's work counts as the speaker's, who hands it the packet. `ratio` is `relayUs` of the proxy by that of this one.
+// What it costs to relay the streams of calls: by the process ('proxy') and by the kernel. It needs root for three network namespaces. `cpuUs` is
+// the CPU time of a packet from speaker to listener in all processes, and `timesDirect` divides it by that without a relay in the same round.
+// The kernel's work counts as the speaker's, who hands it the packet.
 import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BenchProcess } from '../bench-process.ts';
@@ -73,32 +73,36 @@ async function measure(dataPlane: PartyOptions['dataPlane']): Promise<Cost> {
     };
   };
   await speak(); // compiles the code, and lets the first packets through the process
-  const costs: Cost[] = [];
-  for (let round = 0; round < rounds; round++) costs.push(await speak());
+  const cost = await speak();
   await Promise.all([speaker.stop(), relay.stop(), listener.stop()]);
-  return {
-    cpuUs: median(costs.map(({ cpuUs }) => cpuUs)),
-    throughProcess: median(costs.map(({ throughProcess }) => throughProcess)),
-  };
+  return cost;
+}
+
+type Round = Record<PartyOptions['dataPlane'], Cost>;
+
+/** The data planes take turns, because the machine's speed can drift by more than the kernel's relay costs. */
+async function measureRound(): Promise<Round> {
+  return { direct: await measure('direct'), proxy: await measure('proxy'), kernel: await measure('kernel') };
+}
+
+function report(results: readonly Round[], dataPlane: keyof Round): void {
+  const figure = (read: (round: Round) => number): number => Number(median(results.map(read)).toPrecision(3));
+  console.log(
+    JSON.stringify({
+      bench: 'sara',
+      dataPlane,
+      cpuUs: figure((round) => round[dataPlane].cpuUs),
+      timesDirect: figure((round) => round[dataPlane].cpuUs / round.direct.cpuUs),
+      throughProcess: figure((round) => round[dataPlane].throughProcess),
+    }),
+  );
 }
 
 try {
   if (shell(createNetwork)) {
-    const { cpuUs: directUs } = await measure('direct');
-    const proxy = await measure('proxy');
-    for (const [dataPlane, cost] of Object.entries({ proxy, kernel: await measure('kernel') })) {
-      const relayUs = cost.cpuUs - directUs;
-      const ratio = (proxy.cpuUs - directUs) / relayUs;
-      const figures = {
-        directUs,
-        relayUs,
-        perCore: 1e6 / relayUs,
-        throughProcess: cost.throughProcess,
-        ratio,
-      };
-      const rounded = Object.entries(figures).map(([name, value]) => [name, Number(value.toPrecision(3))]);
-      console.log(JSON.stringify({ bench: 'sara', dataPlane, ...Object.fromEntries(rounded) }));
-    }
+    const results: Round[] = [];
+    for (let round = 0; round < rounds; round++) results.push(await measureRound());
+    for (const dataPlane of ['direct', 'proxy', 'kernel'] as const) report(results, dataPlane);
   } else console.log(JSON.stringify({ bench: 'sara', skipped: 'needs Linux, root and nftables' }));
 } finally {
   shell(removeNetwork);
