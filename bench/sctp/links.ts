@@ -31,9 +31,8 @@ export function measureLinks(): Promise<void> {
   return withMachines(async (setting) => {
     const { lan, server, client, folder } = setting;
     addSecondNetwork(lan, [server, client], '10mbit');
-    const [ours, mptcp] = [await ourMbitPerSecond(setting), await mptcpMbitPerSecond(setting)];
-    report('two links', { mbitPerSecond: round(ours, 1), mptcpMbitPerSecond: round(mptcp, 1) });
-    reportFigure('two links of 10 Mbit/s: rate, times MPTCP', ours / mptcp, '>= 0.95');
+    if (hasMptcp(server)) await compareWithMptcp(setting);
+    else report('skipped', { reason: 'the comparison with MPTCP needs net.mptcp.enabled = 1' });
     const pair = await jobPair(server, client, folder);
     const one = await transferFile(pair, folder, linkBytes, 'off');
     const both = await transferFile(pair, folder, linkBytes, 'lia');
@@ -77,6 +76,17 @@ async function withMachines(measure: (setting: Setting) => Promise<void>): Promi
     await lan.close();
     rmSync(folder, { recursive: true });
   }
+}
+
+/** The setting is missing if the kernel was built without MPTCP. */
+function hasMptcp(machine: Machine): boolean {
+  return machine.exec('sysctl', '--ignore', '--values', 'net.mptcp.enabled').trim() === '1';
+}
+
+async function compareWithMptcp(setting: Setting): Promise<void> {
+  const [ours, mptcp] = [await ourMbitPerSecond(setting), await mptcpMbitPerSecond(setting)];
+  report('two links', { mbitPerSecond: round(ours, 1), mptcpMbitPerSecond: round(mptcp, 1) });
+  reportFigure('two links of 10 Mbit/s: rate, times MPTCP', ours / mptcp, '>= 0.95');
 }
 
 async function ourMbitPerSecond({ server, client }: Setting): Promise<number> {
