@@ -41,7 +41,8 @@ export async function offer(client: Client, row: Row, { seed, phases }: Load): P
   const startMs = performance.now();
   const elapsedMs = (): number => performance.now() - startMs;
   for (const atMs of arrivalsOf(phases, random)) {
-    if (atMs > elapsedMs()) await sleep(atMs - elapsedMs());
+    const leftMs = atMs - elapsedMs();
+    if (leftMs > 0) await sleep(leftMs);
     const outcome: Outcome = { atMs, tookMs: 0, code: 'unanswered' };
     const end = (code: string): void => {
       outcome.tookMs = elapsedMs() - atMs;
