@@ -9,14 +9,14 @@ import { readOptions } from './command-line.ts';
 const folder = fileURLToPath(new URL('../packages/virtual-network/conversations/', import.meta.url));
 const help = `Runs every conversation in packages/virtual-network/conversations and keeps its trace in the same folder.
 
-  npx tsx scripts/conversations.ts           writes the traces
-  npx tsx scripts/conversations.ts --check   writes nothing; fails where a trace differs
+  node scripts/conversations.ts           writes the traces
+  node scripts/conversations.ts --check   writes nothing; fails where a trace differs
 
 Examples
   npm run conversations                      with the sources as they are
   npm run conversations -- --check
 
-With "tsx -C @rserpool/source" it runs the sources, else what was built. One conversation: "rserpool world FILE --trace".
+With "node -C @rserpool/source" it runs the sources, else what was built. One conversation: "rserpool world FILE --trace".
 Exit code 1: something does not hold, or a trace differs; 2: wrong options.
 `;
 

@@ -1,6 +1,6 @@
 // What callers see when one of four servers is bad, or all are overloaded, beside HAProxy. It takes about eleven minutes.
 //
-//   npx tsx bench/bad-servers/run.ts [--short]
+//   node bench/bad-servers/run.ts [--short]
 import { setTimeout as sleep } from 'node:timers/promises';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { median } from '../measures.ts';

@@ -1,5 +1,5 @@
 // Calls: their CPU time beside other systems, and many sessions.
-//   npm run build && npx tsx bench/call/run.ts [PART...] [--short] [--sessions 1000000]
+//   npm run build && node bench/call/run.ts [PART...] [--short] [--sessions 1000000]
 // The parts are the comparisons below, and `download`, `upload` and `sessions`.
 // `results`, `inputs` and `cart` show our three transports beside Moleculer and beside themselves in the last release, as `ratioToRelease`.
 // `--only REGEXP` chooses the systems of the comparisons, and `--loads REGEXP` their lines, such as 'tiny, 20'.

@@ -20,7 +20,7 @@ const [warmUpCalls, steadyMs, afterFaultMs] = isShort ? [500, 1_000, 2_500] : [1
 const faults = ['kill -9 a server', 'SIGTERM to a server', 'kill -9 in the middle'] as const;
 type Fault = (typeof faults)[number];
 
-/** As one file each, as `rserpool` comes from npm: starting under tsx would take most of the processor time. */
+/** As one file each, as `rserpool` comes from npm: starting from the sources would take most of the processor time. */
 const programs = new URL('../../dist/compare/', import.meta.url);
 await build({
   entryPoints: ['server.ts', 'customers.ts'].map((name) => fileURLToPath(new URL(name, import.meta.url))),

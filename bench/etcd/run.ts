@@ -1,6 +1,6 @@
 // A registrar compared with etcd, each with 64 clients that have one request outstanding, in turns in the same run: a handle resolution
 // and a read of a key, a replicated load update and a write with a lease.
-//   npx tsc -b packages && npx tsx bench/etcd/run.ts [--short]
+//   npx tsc -b packages && node bench/etcd/run.ts [--short]
 // etcd's load is made by h2load, a client in C that speaks HTTP/2 with gRPC bodies, so that not the client limits etcd; ours by
 // bench/registrar. Needs Debian's etcd-server, etcd-client and nghttp2-client; without them it says so and ends.
 import { execFileSync, spawnSync } from 'node:child_process';

@@ -1,5 +1,5 @@
 // What `kill -9` of a server costs its clients on each transport. It needs root, for network namespaces.
-//   npm run build && npx tsx bench/failover/run.ts [--short] [--rounds 15] [--only REGEXP]
+//   npm run build && node bench/failover/run.ts [--short] [--rounds 15] [--only REGEXP]
 // It prints a line of JSON for each case and API, such as 'two hosts: calls', with medians. `ratio` is SCTP's over TCP's.
 // The transports take turns, and only the victim is a new process.
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -1,7 +1,7 @@
 // The gateway's commands: TCP throughput beside HAProxy and a bare pipe, the cost of an HTTP request, memory,
 // and how soon DNS forgets a dead server. Needs Linux.
 //
-//   npx tsx bench/gateway/run.ts [--short]
+//   node bench/gateway/run.ts [--short]
 import { execFile } from 'node:child_process';
 import { Resolver } from 'node:dns/promises';
 import { once } from 'node:events';

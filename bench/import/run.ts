@@ -10,7 +10,7 @@ import { entryPointsOf } from '../../scripts/entry-points.ts';
 import { median } from '../measures.ts';
 
 const options = readOptions(
-  `npm run build && npx tsx bench/import/run.ts [OPTIONS]
+  `npm run build && node bench/import/run.ts [OPTIONS]
   --rounds N        processes for each entry point and command (default: 21)
   --against FOLDER  compares each entry point and more commands with those of another work tree, after its "npm run build:packages"
   --short           one round, which only shows that the benchmark works
@@ -44,7 +44,7 @@ const env = { ...process.env, NODE_COMPILE_CACHE: undefined }; // a cold start h
 
 /** Installs the packages of this work tree in a project. */
 function install(project: string): void {
-  const pack = ['--import', 'tsx', 'scripts/npm-packages.ts', join(project, 'node_modules')];
+  const pack = ['scripts/npm-packages.ts', join(project, 'node_modules')];
   execFileSync(process.execPath, pack, { cwd: fileURLToPath(new URL('../..', import.meta.url)) });
   addMeters(project);
 }

@@ -1,5 +1,5 @@
 // The same calls over our SCTP and over the kernel's TCP (CUBIC), through an emulated line. It needs root and a C compiler.
-//   npm run build && npx tsx bench/lines/run.ts [--short] [--only REGEXP] [--workloads REGEXP] [--seconds 40] [--pause-seconds 3]
+//   npm run build && node bench/lines/run.ts [--short] [--only REGEXP] [--workloads REGEXP] [--seconds 40] [--pause-seconds 3]
 // Lines mostly wait, so all run at once, each in one copy for each transport. It prints JSON for each line and workload, and then a table.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { cpus, loadavg, tmpdir } from 'node:os';

@@ -1,5 +1,5 @@
 // The message API beside the package ws: CPU time of client and server together, between two hosts, for each kind of work in works.ts.
-//   npm run build && npx tsx bench/messages/run.ts [WORK ...] [--only tcp,tls,sctp-udp,ws-aes] [--rounds 7] [--short]
+//   npm run build && node bench/messages/run.ts [WORK ...] [--only tcp,tls,sctp-udp,ws-aes] [--rounds 7] [--short]
 //                                                  [--cached] [--against-release | --against INDEX_JS]
 // It measures the bundle that npm installs. Each row has its own two processes, and each round runs every row of a work once. Times are
 // medians, and ratios are medians of the rounds' ratios: TLS to wss, and all else to ws.

@@ -1,5 +1,5 @@
 // CPU time of a handle resolution with roles and labels, against one over mutual TLS without them. All take turns in one run.
-//   npx tsc -b packages && npx tsx bench/roles/run.ts [--short]
+//   npx tsc -b packages && node bench/roles/run.ts [--short]
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

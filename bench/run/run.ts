@@ -1,6 +1,6 @@
 // What a job costs beside the program that it runs: `rserpool run` and GNU parallel run `true` many times on this machine, in turn.
 // The way `pool` compares a registrar and an element with local jobs. In the way `ssh`, both use `-S` and one connection to a real sshd.
-//   npm run build && npx tsx bench/run/run.ts [--short] [--only pool|ssh] [--jobs 10000] [--ssh-jobs 500] [--rounds 3]
+//   npm run build && node bench/run/run.ts [--short] [--only pool|ssh] [--jobs 10000] [--ssh-jobs 500] [--rounds 3]
 // One line of JSON for each round, with the processor time of a job in all processes, the job's own included, and the time that all took.
 // `ratio` is GNU parallel's processor time by ours, and `timeRatio` the same for the time that has passed.
 import { spawnSync } from 'node:child_process';

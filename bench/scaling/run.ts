@@ -1,5 +1,5 @@
 // What connections cost when every client has called every server, and then does nothing for a minute.
-//   npm run build && npx tsx bench/scaling/run.ts [sctp] [tcp] [tls] [--short] [--against-release] [--clients 200 --servers 50]
+//   npm run build && node bench/scaling/run.ts [sctp] [tcp] [tls] [--short] [--against-release] [--clients 200 --servers 50]
 // `--against-release` runs the same pool with the last release beside it, and adds `ratioToRelease`.
 // `addedPackets` are those of a second, for each client, beyond what the registrar and the servers send alone.
 // `coresInOwnProcesses` is the CPU time of the pool if each client and server had a process of its own, as one of each has.

@@ -1,5 +1,5 @@
 // Our SCTP stack over UDP compared with usrsctp and bare TCP, in turns in the same run. Each side has its own process.
-//   npx tsc -b packages && npx tsx bench/sctp/run.ts [--short] [PART...]
+//   npx tsc -b packages && node bench/sctp/run.ts [--short] [PART...]
 // Without parts it runs those that have targets, but not the long `grid`. BENCH_SEEDS sets the seeds of `multipath` and `grid` (10).
 import { measureAssociations } from './associations.ts';
 import { measureLoss } from './loss.ts';

@@ -1,7 +1,7 @@
 // Do the logs of nginx and HAProxy lead to the same advice as our proxy's? All three pass the same traffic to equal sets of servers, by
 // round robin over kept connections. Each log is then simulated under three policies. Takes a minute and a half.
 //
-//   npx tsx bench/workload/logs.ts [--seed N] [--keep FOLDER] [--short]
+//   node bench/workload/logs.ts [--seed N] [--keep FOLDER] [--short]
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -2,7 +2,7 @@
 // The recorded arrivals are then sent again under other policies, and simulated. The simulator gets only the access log and the kind of
 // server: it has to find the requests' sizes and the servers' speeds itself. Takes two and a half minutes.
 //
-//   npx tsx bench/workload/run.ts [--seed N] [--speeds 1.3,1,0.7] [--short]
+//   node bench/workload/run.ts [--seed N] [--speeds 1.3,1,0.7] [--short]
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';

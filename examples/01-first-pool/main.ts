@@ -1,4 +1,4 @@
-// A session that survives its server. Run it with `npx tsx examples/01-first-pool/main.ts`.
+// A session that survives its server. Run it with `node examples/01-first-pool/main.ts`.
 import { randomBytes } from 'node:crypto';
 import { Registrar } from 'rserpool';
 import { connect, serve } from 'rserpool/rpc';

@@ -1,4 +1,4 @@
-// A session of messages that survives its server. Run it with `npx tsx examples/02-failover/main.ts`.
+// A session of messages that survives its server. Run it with `node examples/02-failover/main.ts`.
 import { randomBytes } from 'node:crypto';
 import { PoolElement, PoolUser, Registrar } from 'rserpool';
 import type { ServedSession } from 'rserpool';

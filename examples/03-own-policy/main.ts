@@ -1,5 +1,5 @@
 // One policy file from simulation to deployment: predicts how it compares with least-used, then measures both on real processes.
-// Run it with `npx tsx examples/03-own-policy/main.ts`. It takes about a minute.
+// Run it with `node examples/03-own-policy/main.ts`. It takes about a minute.
 import type { PolicyModule } from 'rserpool';
 import { measure } from './measure.ts';
 import { predict } from './predict.ts';

@@ -1,5 +1,5 @@
 // A server is killed in the middle of a call, and the trace of the call shows what happened. Run it with
-// `npx tsx examples/04-trace/main.ts`.
+// `node examples/04-trace/main.ts`.
 import { fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';

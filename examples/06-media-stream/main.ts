@@ -1,5 +1,5 @@
 // A media stream that continues at the exact byte when its server is killed, with one cookie for the whole stream: the
-// client fills in the position itself. Run it with `npx tsx examples/06-media-stream/main.ts [FILE]`.
+// client fills in the position itself. Run it with `node examples/06-media-stream/main.ts [FILE]`.
 import { fork } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';

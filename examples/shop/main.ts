@@ -1,5 +1,5 @@
 // A shop whose front ends, cart servers and payment servers are killed while visitors buy. Every cart must be right, and every order
-// charged once. Run it with `npx tsx examples/shop/main.ts`.
+// charged once. Run it with `node examples/shop/main.ts`.
 import assert from 'node:assert/strict';
 import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';

@@ -30,7 +30,7 @@ export function copyPackedPackages(folder: string): void {
 }
 
 /**
- * Compiles a TypeScript program into an empty folder. Under tsx, each of its starts would cost ten times as much.
+ * Compiles a TypeScript program into an empty folder, where it imports the packed library instead of the workspace's.
  * @param tree the built work tree whose library it imports
  * @returns the script for `node`
  */

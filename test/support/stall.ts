@@ -1,5 +1,5 @@
 // Runs a command, and stops some of its processes for a second now and then, as a busy machine does. It needs Linux.
-//   npx tsx test/support/stall.ts npx vitest run --mode system packages/jobs
+//   node test/support/stall.ts npx vitest run --mode system packages/jobs
 import { spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,7 +1,7 @@
 /**
  * Extracts the test vectors of `packages/wire/test/vectors/rsplib-mixed` from the capture in `rsplib-mixed`:
  *
- *     npx tsx --conditions=@rserpool/source packages/capture/test/extract-vectors.ts
+ *     node --conditions=@rserpool/source packages/capture/test/extract-vectors.ts
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

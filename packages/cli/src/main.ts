@@ -21,9 +21,7 @@ export async function main(argv: readonly string[]): Promise<number> {
     if (error instanceof CommanderError) {
       const file = /(?:unknown command|command-argument value) '(.+\.[cm]?[jt]s)'/.exec(error.message)?.[1];
       if (file !== undefined)
-        printError(
-          `your own server is a program that calls serve(). To start it: ${file.endsWith('ts') ? 'npx tsx' : 'node'} ${file}`,
-        );
+        printError(`your own server is a program that calls serve(). To start it: node ${file}`);
       return error.exitCode === 0 ? ExitCode.ok : ExitCode.usage;
     }
     const errorCode = exitCodeOf(error);

@@ -79,7 +79,7 @@ describe('wrong usage ends with exit code 2 and says what is wrong', () => {
       "'coffee' is invalid for argument 'service'. Allowed choices are echo, discard, daytime, chargen, calcapp, ping-pong, fractal, scripting.",
     ],
     [['serve', 'server.mjs'], 'To start it: node server.mjs'],
-    [['src/server.ts'], 'To start it: npx tsx src/server.ts'],
+    [['src/server.ts'], 'To start it: node src/server.ts'],
     [['serve', 'echo', '--policy', 'fastest'], 'rserpool: --policy: expected a policy ('],
     [['ping', '--count', '0'], 'rserpool: --count: expected at least 1, got 0'],
     [

@@ -2,7 +2,7 @@
  * Makes vectors/kernel.jsonl of a capture from the SCTP lab (vectors/README.md): one packet of the Linux kernel for each
  * sequence of chunks, flags, parameters and causes.
  *
- *     npx tsx -C @rserpool/source packages/sctp/test/extract-vectors.ts kernel.pcapng > packages/sctp/test/vectors/kernel.jsonl
+ *     node -C @rserpool/source packages/sctp/test/extract-vectors.ts kernel.pcapng > packages/sctp/test/vectors/kernel.jsonl
  */
 import { readFileSync } from 'node:fs';
 import { chunkName } from '../src/chunks/chunk-type.ts';

@@ -88,5 +88,5 @@ async function compile(cwd: string): Promise<void> {
   await cp(join(tools, 'preact'), join(cwd, 'node_modules/preact'), { recursive: true });
   await node('packages/web/build.js');
   await node('packages/cli/bundle.js');
-  await node('--import', 'tsx', 'scripts/npm-packages.ts');
+  await node('scripts/npm-packages.ts');
 }

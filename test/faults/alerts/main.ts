@@ -19,7 +19,7 @@ const routineJobs = 2;
 const help = `Runs routine operations and faults over TLS, and lets Prometheus judge them with the shipped alerts: test/README.md.
 It needs Linux, root, Prometheus, nginx, curl and "npm run pack".
 
-  npx tsx test/faults/alerts/main.ts [--row NAME]... [--jobs N]
+  node test/faults/alerts/main.ts [--row NAME]... [--jobs N]
 
 Options
   --row NAME   one of the rows below (all)
@@ -63,7 +63,7 @@ await runAll('routine', Math.min(jobs, routineJobs));
 await runAll('fault', jobs);
 console.log(`\n${values.row.length - failed.length} of ${values.row.length} rows passed`);
 if (failed.length > 0) {
-  console.log(`again: npx tsx test/faults/alerts/main.ts ${failed.map((row) => `--row ${row}`).join(' ')}`);
+  console.log(`again: node test/faults/alerts/main.ts ${failed.map((row) => `--row ${row}`).join(' ')}`);
   process.exitCode = 1;
 }
 

@@ -85,7 +85,7 @@ test.skipIf(lacks(missingProgram('chromium')))(
     };
     const startServer = async (): Promise<CliProcess> => {
       const program = join(import.meta.dirname, 'subscription-server.ts');
-      const started = new CliProcess([asap, file], { program, nodeOptions: ['--import', 'tsx'] });
+      const started = new CliProcess([asap, file], { program });
       await started.line('serving');
       return started;
     };

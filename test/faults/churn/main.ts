@@ -17,7 +17,7 @@ import { Wave } from './wave.ts';
 
 const help = `Lets servers and clients come and go past each long-lived role, and checks that it does not grow: test/README.md.
 
-  test/support/own-network npx tsx test/faults/churn/main.ts [--scene NAME]... [--transport NAME] [--peers N]
+  test/support/own-network node test/faults/churn/main.ts [--scene NAME]... [--transport NAME] [--peers N]
 
 Options
   --scene NAME        ${Object.keys(scenes).join(', ')} (all)

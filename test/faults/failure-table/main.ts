@@ -12,7 +12,7 @@ const clientsAtOnce = 3;
 
 const help = `Runs the table of server failures against sessions, RPC, the gateway, SARA and run. It needs root, nftables and "npm run pack".
 
-  npx tsx test/faults/failure-table/main.ts [OPTIONS]
+  node test/faults/failure-table/main.ts [OPTIONS]
 
 Options
   --transport NAME   sctp-udp (default), tcp or tls

@@ -119,7 +119,7 @@ const registrar = await Registrar.start({
 });
 
 function start(role: 'server' | 'client', name: string, ...args: string[]) {
-  const child = spawn(process.execPath, ['--import', 'tsx', `${role}.ts`, ...args], {
+  const child = spawn(process.execPath, [`${role}.ts`, ...args], {
     cwd: example,
     env: {
       ...process.env,

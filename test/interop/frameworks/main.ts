@@ -1,6 +1,6 @@
 // Installs the packed library beside the frameworks of frameworks/project, in a temporary folder, and runs that project's checks.
 // The files that docs/rpc/frameworks.md shows are added to the project. It only reads the build.
-// Arguments choose checks: `npx tsx test/interop/frameworks/main.ts nest vite`.
+// Arguments choose checks: `node test/interop/frameworks/main.ts nest vite`.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -25,7 +25,7 @@ process.on('exit', () => {
 });
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
 
-await run(root, process.execPath, '--import', 'tsx', 'scripts/npm-packages.ts', join(folder, 'npm'));
+await run(root, process.execPath, 'scripts/npm-packages.ts', join(folder, 'npm'));
 await run(folder, 'npm', 'pack', '--silent', './npm/rserpool');
 cpSync(source, project, { recursive: true, filter: (path) => basename(path) !== 'node_modules' });
 for (const [name, code] of filesOn('rpc/frameworks.md')) {

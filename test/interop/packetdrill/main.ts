@@ -5,7 +5,7 @@ import { runScript } from './run-script.ts';
 
 const help = `Runs packetdrill scripts against our SCTP engine, in virtual time: docs/reference/conformance.md.
 
-  npx tsx test/interop/packetdrill/main.ts --scripts PATH   a script, or a folder with .pkt files at any depth
+  node test/interop/packetdrill/main.ts --scripts PATH   a script, or a folder with .pkt files at any depth
 
 Options
   --trace   print each line of a script, and each packet that the engine sends

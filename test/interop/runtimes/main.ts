@@ -1,5 +1,5 @@
 // Runs the packed library in Bun and Deno, and under the fake timers of Jest and Vitest. It only reads the build.
-// Arguments choose checks: `npx tsx test/interop/runtimes/main.ts node bun`.
+// Arguments choose checks: `node test/interop/runtimes/main.ts node bun`.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
@@ -48,7 +48,7 @@ const checks: Record<string, () => void> = {
 
 cpSync(join(import.meta.dirname, 'project'), project, { recursive: true });
 run(project, 'npm', 'ci', '--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund');
-run(root, process.execPath, '--import', 'tsx', 'scripts/npm-packages.ts', modules);
+run(root, process.execPath, 'scripts/npm-packages.ts', modules);
 for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(checks)) {
   const check = checks[name];
   if (check === undefined)

@@ -6,10 +6,10 @@ import { expect, test } from 'vitest';
 
 test('the program of docs/rserpool/messages.md prints what the page shows', async () => {
   const cwd = fileURLToPath(new URL('../../..', import.meta.url));
-  const shown = /`npx tsx (\S+)` prints:\s+```text\n(.*?)```/s.exec(
+  const shown = /`node (\S+)` prints:\s+```text\n(.*?)```/s.exec(
     readFileSync(`${cwd}docs/rserpool/messages.md`, 'utf8'),
   );
-  const { stdout } = await promisify(execFile)(process.execPath, ['--import', 'tsx', shown?.[1] ?? ''], {
+  const { stdout } = await promisify(execFile)(process.execPath, [shown?.[1] ?? ''], {
     cwd,
   });
   expect(stdout).toBe(shown?.[2]);

@@ -14,7 +14,7 @@ const modules = join(project, 'node_modules');
 const dist = join(modules, 'rserpool/dist/bundle');
 
 beforeAll(() => {
-  execFileSync(process.execPath, ['--import', 'tsx', 'scripts/npm-packages.ts', modules], { cwd: root });
+  execFileSync(process.execPath, ['scripts/npm-packages.ts', modules], { cwd: root });
 });
 afterAll(() => rmSync(project, { recursive: true }));
 

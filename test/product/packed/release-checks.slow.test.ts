@@ -58,7 +58,7 @@ test.each([
   }).listen(0, '127.0.0.1');
   onTestFinished(() => void registry.close());
   await once(registry, 'listening');
-  const result = await node(['--import', 'tsx', 'scripts/audit-bundled.ts'], root, {
+  const result = await node(['scripts/audit-bundled.ts'], root, {
     PATH: process.env['PATH'],
     HOME: newFolder(), // keeps the planted advisory out of npm's cache
     npm_config_registry: `http://127.0.0.1:${(registry.address() as AddressInfo).port}`,

@@ -14,8 +14,8 @@ of a flag, environment variable, route or metric of test/product/surface/promise
 fails if, compared with the last release, an argument has become narrower or a result has lost something, unless
 changed-types.txt has that line. So that nothing stays unguarded, it fails on a name that the report lacks.
 
-  npx tsx test/product/surface/main.ts          checks the built packages
-  npx tsx test/product/surface/main.ts --add    adds what is new to the report instead
+  node test/product/surface/main.ts          checks the built packages
+  node test/product/surface/main.ts --add    adds what is new to the report instead
 
 Options
   --tree FOLDER  another built work tree, such as that of a release
@@ -23,7 +23,7 @@ Options
 Exit code 1: something is gone, has changed or is not recorded; 2: wrong options.
 `;
 
-const heading = `# What users may rely on. Written by "npx tsx test/product/surface/main.ts --add", which never removes anything.
+const heading = `# What users may rely on. Written by "node test/product/surface/main.ts --add", which never removes anything.
 # name? may be left out; name(2) takes two arguments; name=text can be this text; --flag= takes a value;
 # --flag:10s has this default.
 `;

@@ -1,5 +1,5 @@
 // Prints a recording of this tree's format. Keep it as a new file; never rewrite one.
-//   npx tsx test/releases/named-sessions/record.ts > test/releases/named-sessions/version-N.json
+//   node test/releases/named-sessions/record.ts > test/releases/named-sessions/version-N.json
 import { type StoreEntry, unfinished } from 'rserpool/rpc';
 import { asAnn, order, shopOn } from './shop.ts';
 import type { Recording } from './shop.ts';

@@ -43,16 +43,12 @@ export async function runTrials(
   { mutation, seeds, limitMs }: TrialOptions,
 ): Promise<Trials> {
   const { worlds, length } = suite;
-  const loader = ['sara', 'roaming', 'steps', 'named', 'overload'].includes(worlds)
-    ? ['--import', 'tsx']
-    : []; // nobody compiles these worlds
   const module = mutation && mutatedModule(mutation.package ?? suite.package, mutation);
   // CPU time, because a trial at the lowest priority may wait for a core for most of an hour. The kernel sends SIGKILL at the limit.
   const withLimit = ['sh', '-c', `ulimit -t ${Math.ceil(limitMs / 1_000)} && exec "$@"`, 'sh'];
   const child = new Subprocess([
     ...withLimit,
     process.execPath,
-    ...loader,
     program,
     JSON.stringify({ module, worlds, length, seeds }),
   ]);

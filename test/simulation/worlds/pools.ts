@@ -9,9 +9,9 @@ import { Totals } from './totals.ts';
 
 const help = `Runs mixed worlds drawn from seeds, all invariants watching: test/simulation/README.md. Run "npm run build" first.
 
-  npx tsx test/simulation/worlds/pools.ts [--seeds 2000] [--from 1]  many; stops at the first broken invariant
-  npx tsx test/simulation/worlds/pools.ts --seed N [--trace]         one; with every message and event of it
-  npx tsx test/simulation/worlds/pools.ts --record FILE              a hunt that can be stopped, and continues when called again
+  node test/simulation/worlds/pools.ts [--seeds 2000] [--from 1]  many; stops at the first broken invariant
+  node test/simulation/worlds/pools.ts --seed N [--trace]         one; with every message and event of it
+  node test/simulation/worlds/pools.ts --record FILE              a hunt that can be stopped, and continues when called again
 
 Options
   --seeds N     how many seeds (2000)
@@ -25,7 +25,7 @@ Options
 
 Examples
   npm run worlds -- --seeds 100 --minutes 60
-  npx tsx test/simulation/worlds/pools.ts --seed 4711 --trace | grep ' r2'
+  node test/simulation/worlds/pools.ts --seed 4711 --trace | grep ' r2'
   npm run worlds -- --record sweep.jsonl --seeds 50000 --workers 1
   npm run worlds -- --record sweep.jsonl --again
 
@@ -103,7 +103,7 @@ async function runWorlds(seeds: readonly number[], all: boolean): Promise<Worlds
     all,
     onResult: (result) => totals.add(result),
     showing: ({ seed, timeMs }) =>
-      `npx tsx test/simulation/worlds/pools.ts --seed ${seed} --minutes ${minutes} --trace\n  ${pageOf(seed, timeMs)}`,
+      `node test/simulation/worlds/pools.ts --seed ${seed} --minutes ${minutes} --trace\n  ${pageOf(seed, timeMs)}`,
   });
   return { totals, failures };
 }

@@ -8,7 +8,7 @@ const help = `Seeded worlds of SCTP: the engine that ships, on a virtual network
 The checkers of test/simulation/README.md watch every world. It stops at the first broken invariant.
 
   npm run sctp-worlds -- [options]          on the compiled packages, which it builds
-  npx tsx -C @rserpool/source test/simulation/worlds/sctp.ts [options]     from source
+  node -C @rserpool/source test/simulation/worlds/sctp.ts [options]     from source
 
   --seeds N     how many worlds (2000)
   --from N      the first seed (1)

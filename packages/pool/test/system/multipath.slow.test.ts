@@ -140,8 +140,6 @@ describe.skipIf(lacks(whyNoNetworks()))('paths between machines', { timeout: 180
       'timeout',
       '120',
       process.execPath,
-      '--import',
-      'tsx',
       world,
       `${theirs.address},${secondAddressOf(theirs)}`,
       ...within(theirs),

@@ -198,7 +198,7 @@ beforeAll(() => {
   if (isSkipped) return;
   const [root, packages] = [new URL('../../../..', import.meta.url), join(project, 'packages')];
   const npm = (...args: string[]): string => execFileSync('npm', args, { cwd: project, encoding: 'utf8' });
-  execFileSync(process.execPath, ['--import', 'tsx', 'scripts/npm-packages.ts', packages], { cwd: root });
+  execFileSync(process.execPath, ['scripts/npm-packages.ts', packages], { cwd: root });
   writeFileSync(join(project, 'package.json'), '{}');
   const tarball = npm('pack', '--silent', join(packages, 'rserpool')).trim();
   const named = page.match(/(?<=`npm install )[^`]+/g) ?? [];

@@ -208,7 +208,7 @@ describe.skipIf(lacks(reason))('two addresses on each side', () => {
   it.each(['ours', 'usrsctp'])(
     'opened by %s: both sides go over to path 2 when path 1 is cut and back when it is healed, and nothing is lost',
     (opener) => {
-      const node = [process.execPath, '--conditions=@rserpool/source', '--import', 'tsx', twoHomedWorld];
+      const node = [process.execPath, '--conditions=@rserpool/source', twoHomedWorld];
       const report = JSON.parse(runInTwoHomedNetwork([...node, programPath, opener])) as TwoHomedReport; // our own program's
       const { sent, received, receivedByUsrsctp, states, otherPathPackets } = report;
       const whole = { messages: sent, bytes: 2_000 * sent, corrupt: 0, duplicates: 0, disordered: 0 };

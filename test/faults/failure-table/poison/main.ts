@@ -12,7 +12,7 @@ import { PoisonSite } from './poison-site.ts';
 const help = `Counts the servers that one request kills, for each kind of client, and checks that innocent calls survive.
 It needs root and "npm run pack".
 
-  npx tsx test/faults/failure-table/poison/main.ts [OPTIONS]
+  node test/faults/failure-table/poison/main.ts [OPTIONS]
 
 Options
   --transport NAME   sctp-udp (default), tcp or tls
