@@ -2,7 +2,10 @@
 import { homedir, machine, type } from 'node:os';
 import { shellQuoted } from '../engine/command-template.ts';
 
-const leastNode = { name: '26', pattern: '*v2[6-9].*|*v[3-9]?.*' };
+const leastNode = {
+  name: '26.15.1',
+  pattern: '*v26.15.[1-9]*|*v26.1[6-9].*|*v26.[2-9]?.*|*v2[7-9].*|*v[3-9]?.*|*v[1-9]??.*',
+};
 export const cacheFolder = '"${XDG_CACHE_HOME:-$HOME/.cache}"/rserpool';
 const word = (path: string): string =>
   path.startsWith('~/') ? `~/${shellQuoted(path.slice(2))}` : shellQuoted(path);
