@@ -31,7 +31,7 @@ const moduleCache = {
 interface Selection {
   readonly folders: readonly string[];
   readonly exclude?: readonly string[];
-  /** Selects the transport: the library reads it, and so do the processes that a test starts. Without it, the tests use SCTP. */
+  /** Selects the transport: the library reads it, and so do the processes that a test starts. Without it, the tests use the default, TCP. */
   readonly env?: Record<string, string>;
   /** Each file gets a process of its own. */
   readonly isolate?: boolean;
@@ -42,8 +42,30 @@ const everything: Selection = { folders: ['packages/*/test', 'test'] };
 /** These replace all global timers, which would catch those that other files have left running. */
 const virtualTimeFolder = 'test/simulation/worlds/poison';
 
-/** The modes `tcp` and `tls` repeat these tests: `tcp` over the default transport, which nothing names, and `tls` with a key. */
-const socketTests: Selection = {
+/** The mode `sctp` repeats these tests over SCTP in UDP. */
+const sctpTests: Selection = {
+  ...everything,
+  exclude: [
+    // They run engines, or open their transports themselves.
+    'packages/{capture,live-page,pool-engine,rpc-engine,runtime,sctp,transport,virtual-network,wire}/**',
+    'packages/testkit/test/*-world/**',
+    'test/simulation/**',
+    'test/faults/trial/**',
+    'test/product/{lint,surface}/**',
+    // They run the manual's code as it is written, or test the default itself, or the messages that its users see.
+    'test/product/{manual,packed}/**',
+    'packages/gateway/test/system/manual.*',
+    'packages/pool/test/transport-choice.*',
+    'packages/rpc/test/mistakes.*',
+    '**/default-{ports,transport}*',
+  ],
+  // An option of SCTP selects that transport, and gives way to a test's TLS options.
+  // RSERPOOL_TRANSPORT would override them, and the test would run unencrypted.
+  env: { RSERPOOL_LIFELINES: 'true' },
+};
+
+/** The mode `tls` repeats these tests with a key. */
+const tlsTests: Selection = {
   folders: ['packages/{pool,rpc,services,opentelemetry}/test'],
   exclude: [
     // They choose their transports themselves, or expect the default's addresses.
@@ -55,11 +77,10 @@ const socketTests: Selection = {
     'packages/rpc/test/server/{load,metrics,probes}.*',
     'packages/{pool,rpc}/test/system/**',
     'packages/rpc/test/api/*types.*', // they use none
-    'packages/pool/test/**/*-versions.*', // they start processes of 0.8.0
   ],
 };
 
-function project(kind: Kind, { folders, exclude = [], env, isolate = false }: Selection): Project {
+function project(kind: Kind, { folders, exclude = [], env = {}, isolate = false }: Selection): Project {
   const otherKinds = kind === 'quick' ? namedKinds.map((name) => `**/*.${name}.test.ts`) : [];
   return {
     ssr: { resolve: { conditions: ['@rserpool/source'] } },
@@ -76,12 +97,8 @@ function project(kind: Kind, { folders, exclude = [], env, isolate = false }: Se
       name: isolate ? `${kind}-isolated` : kind,
       include: folders.map((folder) => `${folder}/**/*${kind === 'quick' ? '' : `.${kind}`}.test.ts`),
       exclude: [...exclude, ...otherKinds, '**/node_modules/**'],
-      env: env ?? {},
-      setupFiles: [
-        'test/support/property-tests.ts',
-        'test/support/warn-again.ts',
-        ...(env === undefined ? ['test/support/select-sctp.ts'] : []),
-      ],
+      env,
+      setupFiles: ['test/support/property-tests.ts', 'test/support/warn-again.ts'],
       // Files share a process, and a faked setImmediate would stall the sockets of all later ones.
       fakeTimers: {
         toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date', 'performance'],
@@ -117,14 +134,18 @@ function projectsOf(mode: string): Project[] {
   if (mode === 'system' || mode === 'slow' || mode === 'online') return [project(mode, everything)];
   if (mode === 'timed') return [project('timed', { ...everything, exclude: ['test/faults/trial/**'] })];
   if (mode === 'trial') return [project('timed', { folders: ['test/faults/trial'] })];
-  if (mode !== 'tcp' && mode !== 'tls')
-    return [
-      project('quick', everything),
-      project('heavy', { ...everything, exclude: [`${virtualTimeFolder}/**`] }),
-      project('heavy', { folders: [virtualTimeFolder], isolate: true }),
-    ];
-  const env = mode === 'tcp' ? {} : { RSERPOOL_TLS_PSK_FILE: newKeyFile() };
-  return (['quick', ...namedKinds] as const).map((kind) => project(kind, { ...socketTests, env }));
+  if (mode === 'sctp') return repeats(sctpTests);
+  if (mode === 'tls') return repeats({ ...tlsTests, env: { RSERPOOL_TLS_PSK_FILE: newKeyFile() } });
+  return [
+    project('quick', everything),
+    project('heavy', { ...everything, exclude: [`${virtualTimeFolder}/**`] }),
+    project('heavy', { folders: [virtualTimeFolder], isolate: true }),
+  ];
+}
+
+/** One project for each kind, so that `--project` can choose among them. */
+function repeats(selection: Selection): Project[] {
+  return (['quick', ...namedKinds] as const).map((kind) => project(kind, selection));
 }
 
 /** Without earlier timings, Vitest starts large files first. The tests of releases are small files that take longest. */

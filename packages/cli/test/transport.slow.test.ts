@@ -66,7 +66,7 @@ test('--advertise: others get the forwarded ports', async () => {
 
 describe('the transport is chosen', () => {
   test('by default, with one line in the log', async () => {
-    const within = ['env', '--unset', 'RSERPOOL_LIFELINES']; // see test/support/select-sctp.ts
+    const within = ['env', '--unset', 'RSERPOOL_LIFELINES']; // Vitest's mode `sctp` sets it
     const registrar = new CliProcess(['registrar', '--asap', '127.0.0.1:0', '--enrp', '127.0.0.1:0'], {
       within,
     });

@@ -61,6 +61,7 @@ async function rsplibElement(
 ): Promise<void> {
   const element = await PoolElement.register({
     ...{ pool, registrars: [registrar.asapAddress] },
+    transport: 'sctp-udp',
     policy: { name: 'least-used-degradation', load: 0, degradation: 1 },
     commits: false,
     serve: async (session) => {

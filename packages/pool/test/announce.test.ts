@@ -35,7 +35,7 @@ test.skipIf(lacks(await missingLoopbackMulticast()))(
     const session = await user.openSession('TestPool', { commits: false });
     expect(session.state.element).toMatchObject({ elementId: 7 });
     const { home } = element.state;
-    expect([one.asapAddress, two.asapAddress]).toContain(home && `sctp://${addressText(home)}`);
+    expect([one.asapAddress, two.asapAddress]).toContain(home && `${home.protocol}://${addressText(home)}`);
     await user.close();
     await element.deregister();
     await one.stop();

@@ -5,6 +5,7 @@ import { until } from '@rserpool/testkit/until';
 import { SctpUdpTransport } from '@rserpool/transport';
 import { lacks, missingLinux } from '@rserpool/testkit/needs';
 import { expect, test } from 'vitest';
+import { useSctp } from '../../../test/support/use-sctp.ts';
 import { preSharedKeyTls } from '../src/index.ts';
 import type { PoolUser, Registrar } from '../src/index.ts';
 import { TestProcess } from './process.ts';
@@ -70,6 +71,7 @@ test('an element on TCP and one on SCTP, users on both, registrars that peer ove
 });
 
 test('an element is registered with the port that its SCTP association comes from, and called back there', async () => {
+  useSctp();
   const first = await startRegistrar({ registrarId: 1 });
   const second = await startRegistrar({ registrarId: 2, peers: [first.enrpAddress] });
   await until(() => second.state.ready && first.state.peers.length === 1);

@@ -1,6 +1,6 @@
 import { testPool as withDefaults } from '../src/testing.ts';
 
-/** `testPool` ignores the environment, so this one takes over the choice of test/support/select-sctp.ts. */
+/** `testPool` ignores the environment, so this one follows Vitest's mode `sctp` itself. */
 export const testPool: typeof withDefaults = (handlers, options) =>
   withDefaults(
     handlers,

@@ -1,3 +1,4 @@
+import { withSctpByDefault } from '@rserpool/pool/internal';
 import { PoolElement, type PoolElementOptions, PoolUser, type Registrar } from 'rserpool';
 import { afterEach } from 'vitest';
 
@@ -26,8 +27,9 @@ export async function started(element: Promise<PoolElement>): Promise<PoolElemen
   return running;
 }
 
+/** Starts a stand-in for a built-in service, on the transport that those use. */
 export function startElement(options: PoolElementOptions): Promise<PoolElement> {
-  return started(PoolElement.register({ commits: false, ...options }));
+  return started(PoolElement.register(withSctpByDefault({ commits: false, ...options })));
 }
 
 export function newUser(registrar: Registrar): PoolUser {

@@ -21,7 +21,7 @@ const help = `Lets servers and clients come and go past each long-lived role, an
 
 Options
   --scene NAME        ${Object.keys(scenes).join(', ')} (all)
-  --transport NAME    sctp-udp or tls (sctp-udp)
+  --transport NAME    tcp, sctp-udp or tls (tcp)
   --peers N           servers or clients in each scene (10000)
   --wave N            how many of them come at once; lower it on a busy machine (50)
   --plants            run programs with planted leaks instead, and fail unless exactly those are found
@@ -37,7 +37,7 @@ const forgetMs = 35_000;
 
 const values = readOptions(help, {
   scene: { type: 'string', multiple: true, default: Object.keys(scenes) },
-  transport: { type: 'string', default: 'sctp-udp' },
+  transport: { type: 'string', default: 'tcp' },
   peers: { type: 'string', default: '10000' },
   wave: { type: 'string', default: '50' },
   plants: { type: 'boolean', default: false },
@@ -49,7 +49,8 @@ const chosen = values.scene.map((name) => ({
   name,
   scene: scenes[name] ?? refuse(`unknown scene '${name}'`),
 }));
-if (!['sctp-udp', 'tls'].includes(values.transport)) refuse('--transport must be sctp-udp or tls');
+if (!['tcp', 'sctp-udp', 'tls'].includes(values.transport))
+  refuse('--transport must be tcp, sctp-udp or tls');
 if (networkInterfaces()['eth0']?.[0]?.address !== addresses.peers)
   refuse('start this through test/support/own-network, since it uses fixed ports');
 

@@ -15,7 +15,7 @@ const help = `Runs the table of server failures against sessions, RPC, the gatew
   node test/faults/failure-table/main.ts [OPTIONS]
 
 Options
-  --transport NAME   sctp-udp (default), tcp or tls
+  --transport NAME   tcp (default), sctp-udp or tls
   --row TEXT         only the rows whose names contain this; can be repeated
   --client NAME      only this one of ${kinds.join(', ')}; can be repeated
   --checkout PATH    try the packages of another built checkout
@@ -24,7 +24,7 @@ Exit code 1: a client has failed a row; 2: wrong options.
 `;
 
 const { transport, row, client, checkout } = readOptions(help, {
-  transport: { type: 'string', default: 'sctp-udp' },
+  transport: { type: 'string', default: 'tcp' },
   checkout: { type: 'string', default: join(import.meta.dirname, '../../..') },
   client: { type: 'string', multiple: true, default: [...kinds] },
   row: { type: 'string', multiple: true, default: [''] },

@@ -31,7 +31,7 @@ Options
                     startup: the n-th system call of a new process fails
   --row NAME        one of the rows below (all)
   --cause NAME      one of the sweep's conditions or system calls below (all)
-  --transport NAME  ${transports.join(', ')} (sctp-udp)
+  --transport NAME  ${transports.join(', ')} (tcp)
   --depth N         the highest n (2)
   --jobs N          rows that run side by side; they mostly wait (12)
   --checkout PATH   the built checkout whose programs are tested (this one)
@@ -56,7 +56,7 @@ const values = readOptions(help, {
   sweep: { type: 'string', default: 'conditions' },
   row: { type: 'string', multiple: true, default: Object.keys(table) },
   cause: { type: 'string', multiple: true },
-  transport: { type: 'string', multiple: true, default: ['sctp-udp'] },
+  transport: { type: 'string', multiple: true, default: ['tcp'] },
   depth: { type: 'string', default: '2' },
   jobs: { type: 'string', default: '12' },
   checkout: { type: 'string', default: root },

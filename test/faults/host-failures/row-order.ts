@@ -1,7 +1,7 @@
 // What main.ts and the process of a row tell each other.
 
 export const sweeps = ['conditions', 'calls', 'startup'] as const;
-export const transports = ['sctp-udp', 'tls'] as const;
+export const transports = ['tcp', 'sctp-udp', 'tls'] as const;
 
 export interface RowOrder {
   readonly sweep: (typeof sweeps)[number];

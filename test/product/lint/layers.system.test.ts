@@ -35,12 +35,27 @@ test.each(['slow', 'timed'])('each %s test file runs in exactly one step', (kind
     expect([file, folders.filter((folder) => file.includes(folder)).length]).toEqual([file, 1]);
 });
 
+test.each(['slow', 'timed'])(
+  'each %s test file that can run over SCTP does so in exactly one step',
+  (kind) => {
+    const commands = ['long', 'search'].flatMap((script) => [
+      ...stepsOf(script, `test:sctp-${kind}:*`).values(),
+    ]);
+    const folders = commands.flat().filter((word) => word.endsWith('/'));
+    const files = linesOf('npx', 'vitest', 'list', '--filesOnly', '--mode', 'sctp', '--project', kind);
+    expect(files.length).toBeGreaterThan(10);
+    for (const file of files)
+      expect([file, folders.filter((folder) => file.includes(folder)).length]).toEqual([file, 1]);
+  },
+);
+
 test('rpc has the checks of calls, and none of SARA or SCTP', () => {
   const names = [...stepsOf('long', 'rpc').keys()];
   expect(names.filter((name) => name.startsWith('test:'))).toEqual([
     'test:slow:rpc',
     'test:tls',
     'test:timed:rpc',
+    'test:sctp',
   ]);
   expect(names).toContain('pages');
   expect(names).not.toContain('lab');

@@ -7,8 +7,12 @@ async function idleSidesWith(once: readonly 'idleSides'[]): Promise<number[]> {
   const watch = vi.spyOn(UdpLink.prototype, 'watch');
   onTestFinished(() => watch.mockRestore());
   const idleSides = (): number => watch.mock.calls.filter(([, , , isIdle]) => isIdle?.()).length;
-  const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
-  const options = { registrars: [registrar.asapAddress], log: silent };
+  const registrar = await Registrar.start({
+    asap: '127.0.0.1:0',
+    enrp: '127.0.0.1:0',
+    transport: 'sctp-udp',
+  });
+  const options = { registrars: [registrar.asapAddress], log: silent, transport: 'sctp-udp' } as const;
   const handlers = { idleSides };
   const server = await serve('idle', handlers, { ...options, signals: false, once, methods: ['idleSides'] });
   const client = connect<typeof handlers>('idle', options);

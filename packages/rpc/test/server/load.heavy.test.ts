@@ -59,7 +59,11 @@ test.skipIf(lacks(missingLinux('127.0.0.2')))(
   'a host keeps its calls when two of its three servers crash',
   async () => {
     const names = { who: (_: undefined, { context }: { context: unknown }) => context };
-    const { pool, addServer } = await servedPool(names, { policy: { name: 'round-robin' }, context: 'b1' });
+    // Over TCP, the servers at 127.0.0.2 reach the registrar from 127.0.0.1.
+    const registrars = [(await startRegistrar({ timers: {}, checkAddresses: false })).asapAddress];
+    const options = { registrars, policy: { name: 'round-robin' }, context: 'b1' } as const;
+    const { newClient, addServer } = await servedPool(names, options);
+    const pool = newClient({ registrars });
     const addToHost = (context: string) => addServer({ context, listen: '127.0.0.2:0' });
     const victims = [await addToHost('a1'), await addToHost('a2')];
     await addToHost('a3');

@@ -2,7 +2,10 @@ import { Lan, whyNoNetworks } from '@rserpool/testkit/lan';
 import type { Machine } from '@rserpool/testkit/lan';
 import { lacks } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
-import { expect, onTestFinished, test } from 'vitest';
+import { beforeEach, expect, onTestFinished, test } from 'vitest';
+import { useSctp } from '../../../../test/support/use-sctp.ts';
+
+beforeEach(useSctp);
 
 /** With this timing, silence shows nothing within the test. */
 const start = `import { connect, serve, silent } from '${new URL('../../dist/index.js', import.meta.url).href}';

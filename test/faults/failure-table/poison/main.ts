@@ -15,7 +15,7 @@ It needs root and "npm run pack".
   node test/faults/failure-table/poison/main.ts [OPTIONS]
 
 Options
-  --transport NAME   sctp-udp (default), tcp or tls
+  --transport NAME   tcp (default), sctp-udp or tls
   --row PATTERN      only the rows whose names match, such as '^browser.*exit, lowered'
   --jobs N           rows that run side by side (default: 12)
   --checkout PATH    try the packages of another built checkout
@@ -24,7 +24,7 @@ Exit code 1: a row has failed; 2: wrong options.
 `;
 
 const options = readOptions(help, {
-  transport: { type: 'string', default: 'sctp-udp' },
+  transport: { type: 'string', default: 'tcp' },
   checkout: { type: 'string', default: join(import.meta.dirname, '../../../..') },
   row: { type: 'string', default: '' },
   jobs: { type: 'string', default: '12' },

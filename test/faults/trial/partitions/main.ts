@@ -10,14 +10,14 @@ import { pools } from './pool-site.ts';
 import { runScenario } from './run-scenario.ts';
 import { scenarios } from './scenarios.ts';
 
-const transports = ['sctp-udp', 'tls'] as const;
+const transports = ['tcp', 'sctp-udp', 'tls'] as const;
 
 const help = `A pool of real processes under partial partitions, kills, freezes and loss: test/faults/trial/README.md. It needs Linux and root.
 
   npm run partitions -- [--transport NAME]... [--scenario NAME]... [--jobs 4] [--package PATH]
 
 Options
-  --transport NAME  ${transports.join(', ')} (both)
+  --transport NAME  ${transports.join(', ')} (all)
   --scenario NAME   one of those below (all)
   --jobs N          scenarios that run side by side, each for about a minute (4)
   --package PATH    a tarball of rserpool, or a checkout after "npm run build:packages" (this one)

@@ -13,7 +13,7 @@ import type { Cut, Host, RegistrarName, Scenario, ServerName } from './scenarios
 export const pools = ['messages', 'ledgers', 'echoes'];
 
 export interface PoolSiteOptions {
-  readonly transport: 'sctp-udp' | 'tls';
+  readonly transport: 'tcp' | 'sctp-udp' | 'tls';
   /** A folder that `install` has filled, with credentials in `keys`. */
   readonly project: string;
   /** Gets the output of all processes. */
