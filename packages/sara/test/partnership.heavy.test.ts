@@ -322,7 +322,7 @@ describe('a dispatcher that cannot serve', () => {
 });
 
 describe('whatever happens to them', () => {
-  test.each(Array.from({ length: 12 }, (_, index) => index + 10))('seed %i', async (seed) => {
+  test.each(Array.from({ length: 21 }, (_, index) => index + 1))('seed %i', async (seed) => {
     const hasObstacles = seed >= 16;
     const pair = new Pair(seed);
     const random = pair.clock.randomStream('faults');

@@ -1,7 +1,6 @@
 import './node-stand-ins.ts';
 import { integerFrom, readOptions } from '../../../scripts/command-line.ts';
 import { drawShape } from './overload-world/draw-shape.ts';
-import { targets } from './overload-world/oracle.ts';
 import type { OverloadWorldResult } from './overload-world/run-overload-world.ts';
 import { shapeText } from './overload-world/shape.ts';
 import { huntOptions, print, runOne, runSeeds, seedRange } from './run-seeds.ts';
@@ -17,19 +16,17 @@ Options
   --only REGEXP   leave out the seeds whose shape does not match, such as '^messages' or 'computing'
   --workers N     processes (${huntOptions.workers.default})
   --all           continue after a broken promise
-  --max-misses N  with --all: exit with 0 if at most so many worlds miss a target, and none breaks another promise (0)
 
 Example
   npm run overload-worlds -- --seeds 100 --all --only '^calls.*steps'
 
-Standard output: one line of JSON with sums. Exit code 1: a promise was broken; 2: wrong options.
+Standard output: one line of JSON with sums. Exit code 1: a result contradicts test/simulation/known-failures.ts; 2: wrong options.
 `;
 
 const values = readOptions(help, {
   ...huntOptions,
   seeds: { type: 'string', default: '200' },
   only: { type: 'string' },
-  'max-misses': { type: 'string', default: '0' },
 });
 if (values.seed === undefined) await runMany();
 else {
@@ -60,7 +57,5 @@ async function runMany(): Promise<void> {
   const meanGoodput = results.reduce((sum, { goodput }) => sum + goodput, 0) / results.length;
   const sums = { passed: results.length, calls, meanGoodput: Number(meanGoodput.toFixed(3)) };
   print(JSON.stringify({ from, seeds: seeds.length, ...sums, failed }));
-  const isOnlyMisses = failures.every(({ invariant }) => targets.has(invariant));
-  if (!isOnlyMisses || failures.length > integerFrom(0, 'max-misses', values['max-misses']))
-    process.exitCode = 1;
+  if (failures.length > 0) process.exitCode = 1;
 }

@@ -1,4 +1,5 @@
 import { availableParallelism } from 'node:os';
+import { verdictOf } from '../known-failures.ts';
 import { WorkerProcess } from './worker-process.ts';
 
 /** Options that all hunts have, with their defaults. */
@@ -55,7 +56,7 @@ const progressEvery = 100;
 
 /**
  * Runs worlds in processes of their own, one seed after the other. Tells of its progress and of failures on standard error.
- * @returns the failures
+ * @returns the seeds whose result contradicts known-failures.ts
  */
 export async function runSeeds<R>(seeds: readonly number[], run: SeedRun<R>): Promise<SeedFailure[]> {
   const { worlds, all, limitMs = Infinity, length } = run;
@@ -77,11 +78,12 @@ export async function runSeeds<R>(seeds: readonly number[], run: SeedRun<R>): Pr
     for (let seed = nextSeed(); seed !== undefined; seed = nextSeed()) {
       const outcome = await worker.ask({ worlds, seed, length, twice: seed % twiceEvery === 0 });
       if (outcome.ok) run.onResult(outcome.result);
-      else {
-        const { seed: failed, invariant, message, timeMs } = outcome;
-        const failure = { seed: failed, invariant, message, timeMs };
+      const failure = unexpectedIn(worlds, outcome);
+      if (failure !== undefined) {
         failures.push(failure);
-        process.stderr.write(`seed ${failed}: ${invariant}\n  ${message}\n  ${run.showing(failure)}\n`);
+        process.stderr.write(
+          `seed ${seed}: ${failure.invariant}\n  ${failure.message}\n  ${run.showing(failure)}\n`,
+        );
       }
       done += 1;
       if (done % progressEvery === 0) process.stderr.write(`${done} of ${seeds.length} seeds\n`);
@@ -90,6 +92,19 @@ export async function runSeeds<R>(seeds: readonly number[], run: SeedRun<R>): Pr
   };
   await Promise.all(Array.from({ length: run.workers }, work));
   return failures;
+}
+
+/** Mentions a known failure on standard error. @returns undefined if the list expects this outcome */
+function unexpectedIn(worlds: string, outcome: SeedOutcome<unknown>): SeedFailure | undefined {
+  const { seed } = outcome;
+  const verdict = verdictOf(worlds, seed, outcome.ok ? undefined : outcome.invariant);
+  if (verdict.name === 'fixed')
+    return { seed, invariant: 'list-is-current', message: verdict.advice, timeMs: 0 };
+  if (outcome.ok) return undefined;
+  const { invariant, message, timeMs } = outcome;
+  if (verdict.name !== 'known-failure') return { seed, invariant, message, timeMs };
+  process.stderr.write(`seed ${seed}: known failure of ${invariant}. ${verdict.cause}\n`);
+  return undefined;
 }
 
 /** Runs one world in this process and prints its result, or how it failed. */

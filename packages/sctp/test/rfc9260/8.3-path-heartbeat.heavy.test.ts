@@ -293,8 +293,11 @@ describe('a peer whose new data keeps coming', () => {
     expect([endA.association.state, endZ.association.state]).toEqual(['closed', 'established']);
   });
 
-  test.each([5, 9])('keeps its association on a slow line that it fills, seed %d', (seed) => {
-    const { flow } = transfer({ lines: [{ mbitPerSecond: 1, delayMs: 5, queueMs: 20 }] }, 'off', seed);
-    expect(flow.mbitPerSecond).toBeGreaterThan(0.9);
-  });
+  test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
+    'keeps its association on a slow line that it fills, seed %d',
+    (seed) => {
+      const { flow } = transfer({ lines: [{ mbitPerSecond: 1, delayMs: 5, queueMs: 20 }] }, 'off', seed);
+      expect(flow.mbitPerSecond).toBeGreaterThan(0.9);
+    },
+  );
 });

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import { runCallWorld } from '../../src/index.ts';
 
-/** Quick ones, in which together everything happens; the last one is over our own SCTP. */
-const seeds = [1, 5, 6, 10, 8];
+/** Enough for everything to happen, also over our own SCTP. */
+const seedCount = 10;
 
 it('every call counts once, whatever happens to servers (more worlds: npm run call-worlds)', () => {
   const totals = new Map<string, number>();
-  for (const seed of seeds) {
+  for (let seed = 1; seed <= seedCount; seed++) {
     const { counts } = runCallWorld(seed, { seconds: 20 });
     for (const [name, count] of Object.entries({ ...counts }))
       totals.set(name, (totals.get(name) ?? 0) + count);

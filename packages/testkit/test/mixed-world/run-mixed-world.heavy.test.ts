@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { runMixedWorld, worldTrace } from '../../src/index.ts';
 import type { MixedPlan } from '../../src/mixed-world/mixed-plan.ts';
 
-/** Quick ones, in which together everything happens; .ci/search runs others. */
-const seeds = [5, 8, 9, 10];
+/** Enough for everything to happen; .ci/search runs others. */
+const seedCount = 10;
 /** 1 in the gate, 8 in .ci/search. */
 const others = Math.ceil((fc.readConfigureGlobal().numRuns ?? 100) / 25);
 const slow = { quality: { delay: { minMs: 1, maxMs: 600 } } };
@@ -12,7 +12,7 @@ const slow = { quality: { delay: { minMs: 1, maxMs: 600 } } };
 describe('mixed worlds (more of them: npm run worlds)', () => {
   it('keep all invariants, with two minutes of faults', () => {
     const totals = { answered: 0, failovers: 0, takeovers: 0, statesRestored: 0 };
-    for (const seed of seeds) {
+    for (let seed = 1; seed <= seedCount; seed++) {
       const result = runMixedWorld(seed, { minutes: 2 });
       expect(result.settled.filter(({ tookMs, boundMs }) => tookMs > boundMs)).toEqual([]);
       totals.answered += result.answered;

@@ -1,8 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { noCounts, runSctpWorld, sctpCountNames, sctpWorldTrace } from '../../src/index.ts';
 
-/** Quick ones, in which together everything happens; .ci/search runs a thousand others. */
-const seeds = [3, 4, 6, 7, 9, 10, 12, 499, 822, 1_266, 851_420_526, 851_421_058];
+const firstSeeds = Array.from({ length: 12 }, (_, index) => index + 1);
+/** Each of these has found a bug, or reaches a case that the first ones miss. .ci/search runs a thousand others. */
+const rareSeeds = [499, 822, 1_266, 851_420_526, 851_421_058];
+const seeds = [...firstSeeds, ...rareSeeds];
 
 describe('seeded worlds of SCTP (more of them: npm run sctp-worlds)', () => {
   it('keep all invariants, whatever happens', () => {

@@ -104,13 +104,9 @@ const invariants: Record<string, (run: Run) => string[]> = {
 };
 
 /** These rest on a server's estimates, and some shapes miss them. */
-export const targets: ReadonlySet<string> = new Set([
-  'goodput-holds',
-  'pool-recovers',
-  'other-methods-stay-free',
-]);
+const targets: ReadonlySet<string> = new Set(['goodput-holds', 'pool-recovers', 'other-methods-stay-free']);
 
-/** Missed targets come last. */
+/** Missed targets come last, so that a known miss cannot hide another broken invariant. */
 export function findingsOf(run: Run): Finding[] {
   return Object.entries(invariants)
     .flatMap(([invariant, check]) => check(run).map((text) => ({ invariant, text })))

@@ -1,5 +1,7 @@
 // Whatever kills the servers, 30 callers of a method that takes a second and 300 subscriptions must not notice.
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { verdictOf } from '../../known-failures.ts';
+import { seedRange } from '../run-seeds.ts';
 import { PoisonedPool, endOf, readAll, retrying, watch } from './poisoned-pool.ts';
 
 /** @returns what the event has returned, and the codes of the innocent work that has failed */
@@ -23,17 +25,20 @@ function besideInnocents<Result>(pool: PoisonedPool, event: () => Promise<Result
   });
 }
 
-test.each<[string, (pool: PoisonedPool) => Promise<unknown>]>([
+describe.each<[string, (pool: PoisonedPool) => Promise<unknown>]>([
   ['call', (pool) => pool.connect().session().kill()],
   ['call that a hook retries', (pool) => pool.connect([retrying]).session().kill()],
   ['subscription that yields at each server', (pool) => readAll(pool.connect().session().yieldAndKill())],
   ['call that records a step at each server', (pool) => pool.connect().session().killInSteps()],
-])('a poison %s kills five times, and never one of three servers', async (_, poison) => {
-  // In about one seed of 25, such as 1, one of the young subscriptions draws the culprit's pause, and shares all five losses.
-  const pool = new PoisonedPool({ seed: 2 });
-  const seen = await besideInnocents(pool, () => endOf(poison(pool)));
-  expect(seen).toEqual({ result: 'gave-up', failures: [] });
-  expect([pool.victims.length, pool.untouched.length]).toEqual([5, 1]);
+])('a poison %s', (kind, poison) => {
+  test.each(seedRange(1, 26))('kills five times, and never one of three servers (seed %i)', async (seed) => {
+    const pool = new PoisonedPool({ seed });
+    const { result, failures } = await besideInnocents(pool, () => endOf(poison(pool)));
+    expect([result, pool.victims.length, pool.untouched.length]).toEqual(['gave-up', 5, 1]);
+    const broken = failures.length === 0 ? undefined : `innocent work fails: ${failures.join(', ')}`;
+    const verdict = verdictOf(`poison ${kind}`, seed, broken);
+    expect(['passed', 'known-failure'], JSON.stringify({ broken, verdict })).toContain(verdict.name);
+  });
 });
 
 test('calls that end their pause while a server is dying do not lose that server', async () => {
