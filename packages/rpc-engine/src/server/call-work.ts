@@ -1,4 +1,4 @@
-import { callFailures } from '../call-failures.ts';
+import { abortedMidway, callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { streamWindow } from '../call-messages.ts';
 import type { AnswerDetails } from '../call-messages.ts';
@@ -129,6 +129,15 @@ export class CallWork {
     return this.#identity?.hasOutsideEffect === true || this.#progress?.resume.effect === true;
   }
 
+  /**
+   * The stream has no steps, and was cancelled before this run had repeated the reader's items. The cancellation explains why the handler
+   * ends early or yields something else, so that is no divergence.
+   */
+  get #isCancelledInReplay(): boolean {
+    const isBehind = this.#progress?.position.hasCaughtUp === false;
+    return isBehind && this.#journal === undefined && this.#taken === Infinity;
+  }
+
   get #claimant(): Claimant {
     return { call: this.#call, identity: this.identity, link: this.#link, session: this.#session };
   }
@@ -191,8 +200,9 @@ export class CallWork {
     const conflict = this.#state?.failure;
     if (conflict !== undefined) return { ...conflict, done: 'yes' };
     this.#noteEffect();
+    const wasCancelledInReplay = this.#isCancelledInReplay;
     const isNew = this.progress.onItem(item, this.#isPaced, this.#call.departure === undefined);
-    if (typeof isNew === 'object') return isNew;
+    if (typeof isNew === 'object') return wasCancelledInReplay ? abortedMidway() : isNew;
     if (isNew) this.#sendAfterJournal(item);
     return undefined;
   }
@@ -334,6 +344,7 @@ export class CallWork {
   }
 
   #commitNow(): CallFailure | undefined {
+    if (this.#isCancelledInReplay) return abortedMidway();
     const { kept } = this.#session;
     const before = kept?.number;
     const unfinished = kept?.openCalls.unfinished;
