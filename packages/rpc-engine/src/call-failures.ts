@@ -70,10 +70,6 @@ export const callFailures = {
   oldServer: 'old-server',
 } as const;
 
-/** For a peer that speaks only an earlier version of the format. */
-export const upgradeAdvice =
-  'Upgrade every process to rserpool 0.8.0 first, and remove any compatibility setting.';
-
 /** What an error reply carries. */
 export function failureOf(value: unknown): CallFailure {
   const { code, message, data, done, chosen } = isRecord(value) ? value : {};

@@ -11,10 +11,10 @@ import { isBuffer, toBuffer } from './value-notes.ts';
 import { decodeText } from './values.ts';
 import type { EncodedValue } from './values.ts';
 
-/** The version of the format. A peer that speaks only an earlier one is told to upgrade, and makes or gets no calls. */
+/** The version of the format. A peer that speaks only an earlier one makes or gets no calls. */
 export const callVersion = 6;
 
-/** A client sends a call with this number after `hello`, and servers ignore it. Only a server of version 1 answers, which shows its version. */
+/** A client of 1.0.0 sends a call with this number after `hello`, and servers ignore it. */
 export const probeId = 0;
 
 /** The number of the call with which a client asks for a sign of life. No other call has it. */
@@ -55,9 +55,9 @@ export interface Hello {
   readonly type: 'hello';
   /** Drawn at random. With the number of a call it makes the call's key. */
   readonly session: string;
-  /** Always false and 0 from version 2 on, but a server of 0.8.0 demands both. */
-  readonly hasState: boolean;
-  readonly state: number;
+  /** Always false and 0. Nothing reads them, but a server of 1.0.0 demands both. */
+  readonly hasState?: false;
+  readonly state?: 0;
   /** While calls run, the caller wants to hear of the server this often. */
   readonly workingMs: number;
   /** A cookie may have only what has changed. */
@@ -102,8 +102,6 @@ export interface CallHead {
   readonly upload?: string | undefined;
   /** The caller holds a journal of this call. With a state, the cookie decides whether the call continues one. */
   readonly journal?: boolean | undefined;
-  /** From a client of 0.8.0: a server without steps may have run it, so steps would repeat its effects under other keys. */
-  readonly ranOld?: boolean | undefined;
   /** The stream has steps, and runs again only to end where its reader has left. */
   readonly departure?: Departure | undefined;
   /** The caller only relays the call for a web page, which holds the state and the journal. */
@@ -142,7 +140,7 @@ export interface Open {
   readonly history?: string | undefined;
   /** The caller wants only what differs from the whole cookie that it brings, whatever its `hello` has said. */
   readonly joins?: boolean | undefined;
-  /** The id of a named session, to which its cookies are bound. Only for a server that has said `hasNames`. */
+  /** The id of a named session, to which its cookies are bound. */
   readonly name?: string | undefined;
 }
 
@@ -193,7 +191,7 @@ export interface Welcome {
   readonly hasOnce?: boolean | undefined;
   /** The service has the option `owner`, so it uses a call's `ownerKey`. */
   readonly hasOwners?: boolean | undefined;
-  /** The server takes named sessions. */
+  /** Always true. A client of 1.0.0 brings no named session to a server without it. */
   readonly hasNames?: boolean | undefined;
   /** The server's label `host`, for error messages. */
   readonly hostName?: string | undefined;
@@ -246,8 +244,8 @@ export interface AnswerDetails {
   readonly cancelled?: boolean | undefined;
   /** What the next server needs to know if the call runs again. Only servers read it. */
   readonly resume?: string | undefined;
-  /** The handler waits for `ack`. `defaults` hands over those of a new state. Only a server of 0.8.0 sends `checkpoint`, for changes of the call. */
-  readonly commit?: 'checkpoint' | 'defaults' | undefined;
+  /** The handler waits for `ack`, which says that the client holds the defaults of a new state. */
+  readonly commit?: 'defaults' | undefined;
   /** In `journal`, which may carry a segment: the caller begins an empty journal, or sends the one that it holds. */
   readonly opens?: 'new' | 'held' | undefined;
   /** With `opens`: the journal belongs to the session's state. */
@@ -273,7 +271,7 @@ export const noStreamRoom = 'max-streams';
 export interface Away {
   readonly type: 'away';
   readonly id: number;
-  /** 'moved', 'overloaded', 'max-streams', 'no-state', or why the cookie or the client was refused. */
+  /** 'moved', 'overloaded', 'max-streams', 'no-state', or why the cookie was refused. */
   readonly reason: string;
   readonly begun: readonly number[];
   /** The identifier of a server that has fewer sessions. */
@@ -325,8 +323,8 @@ function isRequest(head: Fields): head is Fields & CallRequest {
     case 'call':
       return isCall(head);
     case 'hello': {
-      const { hasState, state, workingMs, version = 1 } = head;
-      return isClientName(session) && isFlag(hasState) && [state, workingMs, version].every(isCount);
+      const { workingMs, version = 1 } = head;
+      return isClientName(session) && [workingMs, version].every(isCount);
     }
     case 'open':
       return (

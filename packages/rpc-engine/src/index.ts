@@ -43,7 +43,7 @@ export { maxRememberedKeys } from './server/finished-keys.ts';
 export type { Journal, JournalCipher } from './server/journal.ts';
 export { KeptState } from './server/kept-state.ts';
 export { ResultPacker } from './server/result-packer.ts';
-export { isAtPaidCheckpoint, joinResume, repeatsEffects, splitResume } from './server/resume.ts';
+export { joinResume, repeatsEffects, splitResume } from './server/resume.ts';
 export type { CallService, RunningCall, ServedCall } from './server/served-call.ts';
 export { callEndings, endingOf } from './server/call-ending.ts';
 export type { CallEnding } from './server/call-ending.ts';

@@ -17,7 +17,7 @@ export function hasWordsTag(checksum: string | undefined): boolean {
 }
 
 /**
- * The algorithm of one run of a stream, which client and server derive from the same head. Peers of 0.8.0 derive it in the same way, so
+ * The algorithm of one run of a stream, which client and server derive from the same head. Peers of 1.0.0 derive it in the same way, so
  * the streams of sessions and of browser clients keep `bytes`.
  */
 export function checksumAlgorithmOf(head: CallHead): ChecksumAlgorithm {

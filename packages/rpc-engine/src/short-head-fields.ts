@@ -33,7 +33,6 @@ export const fitsShortCall = fitCheck<CallHead>({
   resume: 'json',
   upload: 'json',
   journal: 'json',
-  ranOld: 'json',
   departure: 'json',
   page: 'json',
   interrupted: 'json',

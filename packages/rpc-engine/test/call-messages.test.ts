@@ -120,7 +120,7 @@ test('a head with a field that its short form lacks is sent as JSON', () => {
   const heads = [
     call,
     { ...call, ownerKey: 'key' },
-    { ...call, ranOld: true },
+    { ...call, hasParent: true },
     { type: 'result', id: 1, state: 0, cancelled: true },
     { type: 'journal', id: 1, state: 0, effect: true },
   ] as const;

@@ -31,7 +31,6 @@ export type { UnfinishedCall } from './named/session-functions.ts';
 export type { Store, StoreEntry } from './named/store.ts';
 export { liveStream } from './server/live-stream.ts';
 export { removedStep, uninterrupted } from './steps/step-functions.ts';
-export type { WithoutDroppedOptions } from './calls/entry-options.ts';
 export { serve } from './server/serve.ts';
 export type { MethodOptions, ServeOptions } from './server/serve-options.ts';
 

@@ -71,15 +71,8 @@ export const rpcStepMutations: readonly Mutation[] = [
     name: 'steps-without-a-key',
     broken: 'a call that no retry could resume starts its steps',
     ...inSteps('call-steps'),
-    from: 'this.served.isResumable || this.served.journal !== undefined',
+    from: 'this.served.isResumable',
     to: 'true',
-  },
-  {
-    name: 'keyless-call-is-not-continued',
-    broken: 'a call without a key that a server of 0.8.0 has begun fails after a failover',
-    ...inSteps('call-steps'),
-    from: ' || this.served.journal !== undefined',
-    to: '',
   },
   {
     name: 'keyed-call-is-rejected',

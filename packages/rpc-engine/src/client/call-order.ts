@@ -97,7 +97,7 @@ export interface CallObserver {
   onStream?(): void;
   /** The next item of a stream. The application gives credit when it is through with it. */
   onItem?(value: unknown): void;
-  /** The session's state has changed before the call's end: by the defaults of new fields, or by a checkpoint of a server of 0.8.0. */
+  /** The session's state has changed before the call's end, by the defaults of new fields. */
   onCommit?(): void;
   /** The call has steps, and its journal has begun or grown. If this cancels the call, no further step starts. */
   onJournal?(opens?: 'new' | 'held'): void;

@@ -15,7 +15,7 @@ import { PendingCall } from './pending-call.ts';
 import type { CallOwner } from './pending-call.ts';
 import type { ServerLink } from './server-link.ts';
 import { suspicious } from './server-links.ts';
-import { ServerSearch, noNames } from './server-search.ts';
+import { ServerSearch } from './server-search.ts';
 import { SessionQuarantine } from './session-quarantine.ts';
 import { keysOfToken } from './token-keys.ts';
 import type { TokenKeys } from './token-keys.ts';
@@ -298,9 +298,6 @@ export class CallSession implements CallOwner {
     else if (link.element.elementId === call.spared) this.#leaveSpared();
     else if (link.record.mayBeFailing && this.#flee(call, link)) return true;
     else if (!link.hasRoomFor(this) || !this.#hasOutlivedLoss(link, call)) return false;
-    // Such a server would ignore the name, and seal a state that is bound to none.
-    else if (this.#name !== undefined && link.welcome?.hasNames !== true)
-      this.#leave('rejected', () => false, noNames);
     else if (call.needsMethod && link.welcome?.methods.includes(call.method) === false)
       return this.#seekMethod(call, link);
     else return this.#send(call, link);

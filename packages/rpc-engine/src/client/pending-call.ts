@@ -100,7 +100,7 @@ export class PendingCall implements CallHandle {
   #heldMs = 0;
   /** A server has begun it as a stream. */
   #isStream = false;
-  /** Items, and segments of the journal or checkpoints, from the present server. */
+  /** Items, and segments of the journal, from the present server. */
   #itemsHere = 0;
   #recordsHere = 0;
   #algorithm: ChecksumAlgorithm = 'bytes';
@@ -518,7 +518,6 @@ export class PendingCall implements CallHandle {
     if (head.type === 'progress') {
       if (head.status !== undefined) this.#onServerStatus(head.status);
       if (head.verdict !== undefined) this.observer.onVerdict?.(head.verdict, encoded);
-      if (head.commit === 'checkpoint') this.#onCheckpoint();
       if (head.commit !== undefined) this.#link?.send({ type: 'ack', id: this.id });
       if (head.commit !== undefined) this.observer.onCommit?.();
       this.#isCancelSeen ||= head.cancelled === true;
@@ -664,12 +663,6 @@ export class PendingCall implements CallHandle {
     this.#items = items > 0 ? new ItemChecksum('bytes', items, checksum) : undefined;
     this.#taken = items;
     this.#resume = resume;
-  }
-
-  /** A server of 0.8.0 has committed what the call has changed so far. */
-  #onCheckpoint(): void {
-    this.#recordsHere++;
-    this.#paced &&= 'unchanged';
   }
 
   #sendParts(): void {

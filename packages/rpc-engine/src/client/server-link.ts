@@ -13,8 +13,8 @@ import type {
 import { BusyMap, bulkBytes, failureOfConnection, failureToConnect } from '@rserpool/pool-engine/internal';
 import type { BusyValues, ElementFailure } from '@rserpool/pool-engine/internal';
 import { BulkReader, sendBulk, travelsAsBulk } from '../bulk-messages.ts';
-import { failureOf, upgradeAdvice } from '../call-failures.ts';
-import { callMessage, callVersion, probeId, readReply, sealMethod, signOfLifeId } from '../call-messages.ts';
+import { failureOf } from '../call-failures.ts';
+import { callMessage, callVersion, readReply, signOfLifeId } from '../call-messages.ts';
 import type { Answer, Away, CallHead, CallReply, CallRequest, Received, Welcome } from '../call-messages.ts';
 import { shortMessage } from '../short-heads.ts';
 import type { EncodedValue } from '../values.ts';
@@ -350,7 +350,6 @@ export class ServerLink implements AssociationHandler {
       state: 0,
       version: callVersion,
     });
-    this.send({ type: 'call', id: probeId, method: sealMethod, attempt: 1, received: 0, taken: 0 });
   }
 
   onConnectRefused(): void {
@@ -366,11 +365,11 @@ export class ServerLink implements AssociationHandler {
     if (reply === 'incomplete') return;
     this.#heardAtMs = host.nowMs();
     if (isControl) this.#control.receive(message);
-    else if (reply === undefined) {
+    else if (reply !== undefined && (this.isReady || reply.head.type === 'welcome')) this.#route(reply);
+    else {
       host.log('warn', 'the server does not answer calls', { bytes: message.data.length });
       this.abort('requested');
-    } else if (this.isReady || reply.head.type === 'welcome') this.#route(reply);
-    else this.#leaveOutdated(1); // it has answered the probe
+    }
   }
 
   onWritable(): void {
@@ -405,7 +404,7 @@ export class ServerLink implements AssociationHandler {
   }
 
   #leaveOutdated(version: number): void {
-    const text = `a server speaks version ${version} of the format of calls, so it gets no calls. ${upgradeAdvice}`;
+    const text = `a server speaks version ${version} of the format of calls, and this client version ${callVersion}, so it gets no calls. Upgrade the server.`;
     this.#options.host.log('warn', 'old server', { text, elementId: this.element.elementId });
     this.#isOutdated = true;
     this.abort('rejected');

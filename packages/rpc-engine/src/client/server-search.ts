@@ -1,6 +1,6 @@
 import { backOffMs, withJitterMs } from '@rserpool/pool-engine';
 import type { FailoverReason, SelectedElement, Timer } from '@rserpool/pool-engine';
-import { callFailures, upgradeAdvice } from '../call-failures.ts';
+import { callFailures } from '../call-failures.ts';
 import type { CallOrder } from './call-order.ts';
 import type { ClientParts, Refusal, Searcher } from './client-parts.ts';
 import { greetingMs } from './server-choice.ts';
@@ -12,21 +12,11 @@ const retryDelayMs = { min: 100, max: 1_000 };
 
 const oldServer: Refusal = {
   code: callFailures.oldServer,
-  text: `the servers are too old for this client. ${upgradeAdvice}`,
+  text: 'the servers are too old for this client. Upgrade them.',
 };
-
-/** The client's own reason to take a named session away from a server. */
-export const noNames = 'no-names';
 
 const { stateRefused } = callFailures;
 const refusals = new Map<string, Refusal>([
-  [
-    noNames,
-    {
-      code: callFailures.oldServer,
-      text: 'these servers run rserpool 0.8.0, which has no named sessions. Upgrade them.',
-    },
-  ],
   [
     'overloaded',
     {

@@ -12,7 +12,6 @@ import { HostedSession } from './hosted-session.ts';
 import { IncomingCall } from './incoming-call.ts';
 import { openState } from './opened-state.ts';
 import type { OpenedState } from './opened-state.ts';
-import { OutdatedClient } from './outdated-client.ts';
 import type { CallServerOptions } from './server-options.ts';
 import { leastSessionBytes } from './session-memory.ts';
 import { reportException } from './application-exceptions.ts';
@@ -29,8 +28,6 @@ export class CallServer implements ServedSessionHandler {
   #link: ClientLink | undefined;
   /** Under `undefined`: the calls that name no session. That one goes only when the server leaves. */
   readonly #sessions = new BusyMap<number | undefined, HostedSession>();
-  /** Defined if the client speaks only an earlier version of the format. None of its calls runs here. */
-  #outdated: OutdatedClient | undefined;
   #isLeaving = false;
   /** The last session for which there was no room. Its calls follow it, and count as refused. */
   #refusedSession: number | undefined;
@@ -97,10 +94,9 @@ export class CallServer implements ServedSessionHandler {
     const { methods = [], hidesSave } = service;
     const keys = sealing?.keys.map(({ fingerprint }) => fingerprint) ?? [];
     const hasOnce = service.once.size > 0 || undefined;
-    if (this.#outdated?.version === 1) return; // it knows no `welcome`
     this.#link?.send({
       type: 'welcome',
-      version: this.#outdated?.version ?? callVersion,
+      version: callVersion,
       methods,
       keys,
       hostName: this.#options.hostName,
@@ -115,8 +111,7 @@ export class CallServer implements ServedSessionHandler {
   #take(link: ClientLink, request: Received<CallRequest>, message: Message): void {
     const { head, cookie } = request;
     if (head.type === 'call' && head.id === probeId) return;
-    if (this.#outdated !== undefined) this.#outdated.refuse(head);
-    else if (head.type === 'call')
+    if (head.type === 'call')
       this.#accept(link, request as Received<CallHead>, headHeapBytesOf(message, head));
     else if (head.type === 'open') this.#open(link, head, cookie);
     else if (head.type === 'release') for (const id of head.sessions) this.#sessions.get(id)?.drop();
@@ -135,8 +130,14 @@ export class CallServer implements ServedSessionHandler {
   }
 
   #welcome(hello: Hello): void {
+    const { version = 1 } = hello;
+    if (version < callVersion) {
+      const text = `a client speaks version ${version} of the format of calls, and this server version ${callVersion}, so it is rejected. Upgrade the client.`;
+      this.#options.host.log('warn', 'old client', { text, peer: this.#connection.remote });
+      this.#connection.reject();
+      return;
+    }
     this.#link = new ClientLink(this.#connection, this.#options, hello);
-    if ((hello.version ?? 1) < callVersion) this.#outdated = new OutdatedClient(this.#link, hello);
     this.#introduce();
     this.#host(this.#link, undefined);
   }

@@ -60,10 +60,6 @@ export function claimNewJournal(claimant: Claimant): Journal | CallFailure {
   const { kept } = session;
   const earlier = kept?.openCalls.unfinished;
   if (earlier !== undefined && earlier.overflow !== 'shortened') return blockedBy(earlier);
-  if (call.head.ranOld === true) {
-    const message = `${call.method}: a server older than rserpool 0.4 failed during the call, and may have run it without steps. Check its outcome before you repeat it.`;
-    return { code: callFailures.perhapsDone, message, done: 'perhaps' };
-  }
   const preface = session.named && prefaceOf(identity.input);
   if (preface !== undefined && encodeUtf8(preface).length > maxPrefaceBytes) {
     const message = `${call.method}: a named session stores the input of a call with steps, so that may take ${maxPrefaceBytes} bytes of JSON at most. Pass an id instead of the data.`;

@@ -34,8 +34,6 @@ export interface OpenCalls {
   readonly owner?: string | undefined;
   readonly unfinished?: UnfinishedCall | undefined;
   readonly finished?: FinishedKeys | undefined;
-  /** The checkpoints of servers of 0.8.0. Such a server drops `finished` unless one of the other members is defined, so this is at least empty beside it. */
-  readonly places?: readonly unknown[] | undefined;
 }
 
 export function blockedBy({ method, input, overflow }: UnfinishedCall): CallFailure {

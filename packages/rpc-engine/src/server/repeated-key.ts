@@ -67,8 +67,8 @@ export function rememberKey(
   let answer: KeptAnswer | undefined;
   if (isKept) answer = [name, last.type, textOfAnswer(last)];
   else if (last.type === 'error') answer = [name, 'code', codeOf(textOfAnswer(last))];
-  const { finished, places = [] } = kept.openCalls;
-  kept.setOpenCalls({ finished: withFinished(finished, name, answer, head.rememberedKeys), places });
+  const { finished } = kept.openCalls;
+  kept.setOpenCalls({ finished: withFinished(finished, name, answer, head.rememberedKeys) });
 }
 
 /** @param found the session's entry with the same key and method, unless that call has failed */

@@ -1,10 +1,7 @@
 // What a call has to know of its last run if it runs again. The client keeps it as text, and hands it to the next server.
 import { isRecord } from '../call-messages.ts';
 
-/**
- * Where a call has committed changes before its end. No server of this release makes one, but a browser's stored position may have one, and so
- * may a call that comes from a server of 0.8.0. The next run begins there.
- */
+/** Where a call has committed changes before its end. Only a browser's stored position has one. The next run begins there. */
 interface Checkpoint {
   /** Items that it had yielded, and their checksum. */
   readonly items: number;
@@ -30,7 +27,7 @@ export interface Resume {
   readonly beside?: string | undefined;
   /** There were too many fields to list. */
   readonly isIncomplete?: boolean | undefined;
-  /** Defined if the handler leaves out the reader's items. Only a server of 0.8.0 lists anything: calls that it made before the first item. */
+  /** Defined if the handler leaves out the reader's items. Its content means nothing. */
   readonly prologue?: readonly string[] | undefined;
   /** Short checksums of the first 1, 2, 4, 8… items. They cover only items that were sent before this text. */
   readonly prefixes?: readonly string[] | undefined;
@@ -61,12 +58,6 @@ export function readResume(text: string): Resume {
 export function repeatsEffects(text: string | undefined, items: number): boolean {
   const { effect, checkpoint, prologue } = readResume(text ?? '{}');
   return effect === true && prologue === undefined && items > (checkpoint?.items ?? 0);
-}
-
-/** Whether a stream has effects, and its next run would begin right behind these items. */
-export function isAtPaidCheckpoint(text: string | undefined, items: number): boolean {
-  const { effect, checkpoint } = readResume(text ?? '{}');
-  return effect === true && items === checkpoint?.items;
 }
 
 /** A browser gets the text with each item, so the prefixes travel apart from it, and only when they change. */

@@ -40,7 +40,7 @@ export class StreamPosition {
 
   constructor(delivered: Delivered, { checkpoint, own, prologue, prefixes }: Resume) {
     // After a single item, nothing tells what the first run did for that item from what it does once for all. So it begins again.
-    const beginsAgain = delivered.count === 1 && (own !== undefined || (prologue?.length ?? 0) > 0);
+    const beginsAgain = delivered.count === 1 && own !== undefined;
     this.delivered = delivered;
     this.start = checkpoint?.items ?? (beginsAgain ? 0 : delivered.count);
     this.#forgivesFirst = beginsAgain && checkpoint === undefined;

@@ -10,9 +10,6 @@ import { retryAfterMsOf } from './retry-policy.ts';
 /** A slow line may need this long for each character of a request, and the relay is silent until it has them all. */
 const uploadMsPerCharacter = 0.05;
 
-/** What a relay of 0.8.0 says to the request of a named session. */
-const unreadableAt080 = "expected a request of 'rserpool/browser'";
-
 export interface Endpoint {
   readonly http: HttpClient;
   readonly url: string;
@@ -46,7 +43,7 @@ export async function* exchange(
   if (type.startsWith(overloadedType) && response.body) {
     yield request === undefined
       ? { type: 'miss', miss: 'elsewhere' }
-      : await readOverloaded(response.body, url, watch);
+      : await readOverloaded(response.body, watch);
     return;
   }
   if (!type.startsWith(eventType) || !response.body)
@@ -56,18 +53,9 @@ export async function* exchange(
   yield* readFrames(response.body, watch);
 }
 
-/** @throws RequestFailure for any other frame, which only a gateway of 0.3 sends with this type */
-async function readOverloaded(body: ReadableStream, url: string, watch: Watch): Promise<Frame> {
-  for await (const frame of readFrames(body, watch)) {
-    if (frame.type === 'overloaded') return frame;
-    const message = `${redactUrls(url)} runs a release of rserpool before 0.8.0. Upgrade that gateway.`;
-    throw new RequestFailure(message, {
-      type: 'rejected',
-      status: 200,
-      retryAfterMs: 0,
-      error: { code: 'old-server', message },
-    });
-  }
+/** @throws RequestFailure */
+async function readOverloaded(body: ReadableStream, watch: Watch): Promise<Frame> {
+  for await (const frame of readFrames(body, watch)) if (frame.type === 'overloaded') return frame;
   throw new RequestFailure('the response was cut off', { type: 'network' });
 }
 
@@ -99,13 +87,8 @@ async function rejectionOf(
   // After a 307, the login page gets a POST, which it may not allow.
   if (response.redirected && (response.ok || status === 405) && body?.error?.code === undefined)
     return redirectFailure(url, 'foreign', done);
-  const isTooOld = typeof request?.token === 'object' && body?.error?.message === unreadableAt080;
-  const tooOld = {
-    code: 'old-server',
-    message: `${redactUrls(url)} runs a release of rserpool without named sessions. Upgrade it, and give its handler a 'store'.`,
-  };
   const { code = `http-${status}`, message = statusText(status, url) + hintFor(response, bodyLength) } =
-    isTooOld ? tooOld : (body?.error ?? {});
+    body?.error ?? {};
   const retryAfterMs = retryAfterMsOf(headers);
   return new RequestFailure(message, {
     type: 'rejected',

@@ -1,6 +1,5 @@
 // The options of the browser client's `connect`, sessions and calls, and their checks. No option is ignored.
 import { isPlainObject, meantName } from '@rserpool/pool-engine';
-import { droppedOptions } from '../calls/dropped-options.ts';
 import { isBuiltIn } from './built-in-storage.ts';
 import { CallError } from './call-error.ts';
 
@@ -120,18 +119,10 @@ const callOptionTypes: OptionTypes<CallOptions> = {
   key: ['string'],
 };
 
-const droppedPageOptions = {
-  ...droppedOptions,
-  compatibility: 'Remove it; it has never had an effect in a browser.',
-};
-
 /** @throws CallError invalid-argument */
 export function checkConnect(url: string | URL, options: PageOptions): void {
   if (typeof url !== 'string' && !(url instanceof URL))
     throw invalid(`connect: expected a URL, got ${typeof url}`);
-  for (const [name, advice] of Object.entries(droppedPageOptions))
-    if (Reflect.get(Object(options) as object, name) !== undefined)
-      throw invalid(`connect: there is no option '${name}'. ${advice}`);
   checkOptions('connect', options, connectOptionTypes);
   if (/[?#]/.test(String(url)))
     throw invalid(

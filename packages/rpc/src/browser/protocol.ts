@@ -11,7 +11,7 @@ export const sameWhole = '=';
 export const originQuery = '?origin';
 /**
  * The type of a response that is only an `overloaded` frame, on one line. The relay has not read the request, which may be a lookup. In an
- * event, a page of 0.8.0 would take that frame to mean that its call has not been made.
+ * event, that frame means that the call has not been made.
  */
 export const overloadedType = 'application/vnd.rserpool.frames';
 
@@ -22,7 +22,7 @@ export interface PageRequest {
   /** Earlier requests for this call, any of which may have reached a server. */
   readonly tries: number;
   readonly input: string;
-  /** Empty for a new session, and absent without one. A named session stands here too, so that a relay of 0.8.0 rejects it. */
+  /** Empty for a new session, and absent without one. A named session stands here in place of a token. */
   readonly token?: string | NamedTry | undefined;
   readonly key?: string | undefined;
   /** From the last frame that the page has used. */

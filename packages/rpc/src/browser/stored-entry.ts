@@ -28,8 +28,8 @@ export interface Head {
   /** Empty until a relay has given it one. */
   readonly token: string;
   /**
-   * A call that has made a checkpoint at a server of 0.8.0, and has not ended: its method with its input, and its position. Without them,
-   * repeating the call after a reload would give it new idempotency keys.
+   * A call that has changed the state before its end, as by the defaults of new fields: its method with its input, and its position.
+   * Without them, repeating the call after a reload would give it new idempotency keys.
    */
   readonly call?: string | undefined;
   readonly position?: string | undefined;
@@ -75,7 +75,7 @@ export class StoredEntry {
     return this.#text;
   }
 
-  /** Differs after each write. It names a lock, so a tab of 0.8.0 must get the same text. */
+  /** Differs after each write. It names a lock, so a tab of another release must get the same text. */
   get stamp(): string {
     const { token, position, steps } = this.head;
     const parts = token.split('.').map((part) => part.slice(0, tailLength) + part.slice(-tailLength));

@@ -112,8 +112,6 @@ export interface OmittableCallMembers<Context> {
   readonly stream: Defined<StreamFunction>;
   /** The caller's name from its TLS certificate; undefined without mutual TLS. Behind a gateway, this is the gateway's name. */
   readonly identity?: string | undefined;
-  /** A mock may have it, but it cannot be called: record progress with `call.step`. @internal */
-  readonly checkpoint?: unknown;
 }
 
 export interface OmittableCallMembers<Context> {

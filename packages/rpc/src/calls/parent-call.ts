@@ -1,7 +1,7 @@
 import type { EncodedValue } from '@rserpool/rpc-engine';
 
 /**
- * What a call needs of the step that it has as `parent`. The step may come from another copy of this package, also one of 0.8.0, so these
+ * What a call needs of the step that it has as `parent`. The step may come from another copy of this package, also of another release, so these
  * names and signatures must not change.
  */
 export interface ParentCall {

@@ -3,7 +3,7 @@ import type { CallSession, HolderParts, NamedSession } from '@rserpool/rpc-engin
 import type { ElementSelector, FailoverCompleted, Timer } from '@rserpool/pool-engine';
 import { ErrorCode, PoolUser, RSerPoolError } from '@rserpool/pool';
 import type { PoolUserOptions } from '@rserpool/pool';
-import { consoleLog, guarded, guardedLog, noKey, pick } from '@rserpool/pool/internal';
+import { consoleLog, guarded, guardedLog, pick } from '@rserpool/pool/internal';
 import type { ElementAttempts, Given } from '@rserpool/pool/internal';
 import {
   type AsyncContext,
@@ -71,7 +71,6 @@ export class CallingPool implements ElementSelector {
   #isResting = false;
   #explanation: Timer | undefined;
   #hasExplained = false;
-  #hasWarnedOfKey = false;
   #closed: Promise<void> | undefined;
   readonly #unsubscribe: (() => void) | undefined;
 
@@ -165,15 +164,6 @@ export class CallingPool implements ElementSelector {
   obstacleOf(session: Pick<CallSession, 'obstacle'>): string {
     const { event, text } = (this.#attempts ?? this.#user).obstacle;
     return session.obstacle ?? `${event}: ${text}`;
-  }
-
-  /** A server of 0.8.0 can run without a key. That is safe on loopback, but its tokens may leave the machine. */
-  onSaved({ sealedBy }: CallSession): void {
-    if (sealedBy !== noKey || this.#hasWarnedOfKey) return;
-    this.#hasWarnedOfKey = true;
-    const text =
-      'The servers have no state key, so anybody can read and forge session tokens. Set RSERPOOL_KEY on all servers.';
-    this.host.log('warn', 'tokens without a key', { text, pool: this.name });
   }
 
   /** Gives up its sockets until the next call, unless a server holds a session or a call looks for one. */

@@ -4,7 +4,6 @@ import { callback, milliseconds, poolName, poolUserChecks } from '@rserpool/pool
 import type { Checks } from '@rserpool/pool/internal';
 import { backgroundContext } from '../calls/background-context.ts';
 import { checkEntryOptions } from '../calls/entry-options.ts';
-import type { WithoutDroppedOptions } from '../calls/entry-options.ts';
 import { hookOrList } from '../calls/hooks.ts';
 import type { ClientHook } from '../calls/hooks.ts';
 import { storeCheck } from '../named/store.ts';
@@ -94,10 +93,7 @@ const connectChecks: Checks<ConnectOptions> = {
  * await client.close();
  * ```
  */
-export function connect<H extends object>(
-  pool: string,
-  given: ConnectOptions & WithoutDroppedOptions = {},
-): Pool<H> {
+export function connect<H extends object>(pool: string, given: ConnectOptions = {}): Pool<H> {
   const calling = callingPoolOf(pool, given, { needsState: true, sharedUser: undefined });
   const { holder } = calling;
   const openSession = (options?: object): object =>

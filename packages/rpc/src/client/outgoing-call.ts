@@ -264,10 +264,7 @@ export class OutgoingCall implements CallObserver {
   }
 
   #onSaved(token: string): void {
-    const { target, input } = this.#request;
-    const rejection = rejectionOfSave(input);
-    const session = tokenSessionOf(target);
-    if (session !== undefined) target.pool.onSaved(session);
+    const rejection = rejectionOfSave(this.#request.input);
     if (rejection === undefined) this.#result.resolve(token);
     else this.#reject(errorOfCall(this.#request, new CallError(ErrorCode.invalidArgument, rejection)));
   }

@@ -2,7 +2,7 @@ import { hiddenException, isStopFailure, withLosses } from '@rserpool/rpc-engine
 import { redactCredentials } from '@rserpool/pool-engine';
 import type { Log } from '@rserpool/pool';
 import { messageOf } from '@rserpool/runtime';
-import { CallError, isChosenFailure, originOf, setServersLost } from '../calls/call-error.ts';
+import { CallError, isChosenFailure, originOf, resumeAdvice, setServersLost } from '../calls/call-error.ts';
 
 /** An error response of a gateway or a `handler`. */
 export class ApiError extends Error {
@@ -49,13 +49,6 @@ export function isUnfinished(thrown: unknown): boolean {
 /** Whose log has the text of an exception: a gateway's, or that of the server which runs a `handler`. */
 export type Logger = 'gateway' | 'server';
 
-const resumeAdvice: Readonly<Record<Logger, string>> = {
-  server: 'repeat it to resume it',
-  // Behind a gateway, a server of 0.8.0 may have begun the steps without a session or a key.
-  gateway:
-    "repeat it in its session or with its 'key' to resume it; if it had neither, a repeat runs every step again",
-};
-
 /** What an HTTP caller may know of an error. The log gets the rest. */
 export function shownOf(
   thrown: unknown,
@@ -101,7 +94,7 @@ function unfinishedMessage(error: CallError, logger: Logger): string {
   // Only the server's message tells a blocked call from the one that blocks it.
   return message.startsWith("the session's call of ")
     ? `this call is blocked, because the session's earlier call of '${method}' is unfinished. Wait for that call, resume it or abandon it.`
-    : `the call of '${method}' is unfinished (once the cause is resolved, ${resumeAdvice[logger]}): ${whereToLook(error, logger)}`;
+    : `the call of '${method}' is unfinished (once the cause is resolved, ${resumeAdvice}): ${whereToLook(error, logger)}`;
 }
 
 /** For a caller who may not list servers. The gateway's own client names them, and its registrars, when it cannot reach them. */

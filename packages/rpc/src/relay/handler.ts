@@ -1,11 +1,10 @@
 import { ErrorCode, RSerPoolError } from '@rserpool/pool';
-import { consoleLog, guardedLog, isEmptyGuard, rejectRemovedVariable } from '@rserpool/pool/internal';
+import { consoleLog, guardedLog, isEmptyGuard } from '@rserpool/pool/internal';
 import type { Given } from '@rserpool/pool/internal';
 import { NodeHost } from '@rserpool/transport';
 import type { ApiTag } from '../calls/api-tag.ts';
 import { backgroundContext } from '../calls/background-context.ts';
 import { checkEntryOptions, invalid } from '../calls/entry-options.ts';
-import type { WithoutDroppedOptions } from '../calls/entry-options.ts';
 import { holderPartsOf } from '../named/store.ts';
 import { Handlers } from '../server/handlers.ts';
 import { schedulerOf } from '../server/scheduler-of.ts';
@@ -77,8 +76,7 @@ export interface RouteHandler<Api = unknown> {
 export function handler<H extends object, Options = unknown, Schemas = unknown, Exact = unknown>(
   handlers: H & Checked<H, Schemas, Exact>,
   options: CheckedOptions<HandlerOptions<H, ContextOf<H>>, H, Options, Schemas> &
-    StrictlyChecked<Exact, Options> &
-    WithoutDroppedOptions,
+    StrictlyChecked<Exact, Options>,
 ): RouteHandler<ServedApi<H, Options, Schemas>> {
   const checked = checkEntryOptions<HandlerOptions<object, unknown>>('handler', options, handlerChecks, [
     'pool',
@@ -94,7 +92,6 @@ function routeOf(handlers: object, options: Given<HandlerOptions<object, unknown
   const host = backgroundContext(options).run(() => new NodeHost(log));
   const service = new Handlers(name, handlers, options, log);
   if (store !== undefined) checkFitsStore(service);
-  rejectRemovedVariable(options);
   rejectEmptyKeyVariable(options);
   const keys = new StateKeys(name, options);
   const ciphers = journalCiphers(name, () => keys.keys.map(({ bytes }) => bytes));
@@ -114,7 +111,7 @@ function routeOf(handlers: object, options: Given<HandlerOptions<object, unknown
   const drain = new RouteDrain({ host, relay, work: service.steps.work }, options);
   const route = webRoute({
     relay,
-    pool: { name, host, client, logger: 'server', onSaved: () => undefined },
+    pool: { name, host, client, logger: 'server' },
     callers,
     origins: allowedOrigins,
     hasOwners: service.hasOwners,

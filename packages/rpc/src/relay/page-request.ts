@@ -15,8 +15,8 @@ import type { BodyLimits } from './request-room.ts';
 
 /** What a page keeps of a call for the next gateway. By changing it, a page can mislead only its own call. */
 export interface PagePosition extends CallPosition {
-  /** Means nothing here. The next request may reach a relay of 0.8.0, which rejects a position without it. */
-  readonly hasCheckpoint: boolean;
+  /** Nothing reads it, but the next request may reach a relay of 1.0.0, which rejects a position without it. */
+  readonly hasCheckpoint: false;
   /** If it is made of the session's history, which has moved on since. */
   readonly key?: string | undefined;
   /** The name of that history in the page's token. */
@@ -85,15 +85,11 @@ type Fields = Readonly<Record<string, unknown>>;
 /** Its name is as secret as the token. Other keys are never taken from a page, or it could name those of other callers. */
 const historyKey = /^[\dA-Za-z+/=]{16,24}\/\d{1,9}$/;
 
-const oldPageText =
-  "this page runs a release of rserpool before 0.8.0. Reload the page. If that does not help, upgrade its 'rserpool', and import 'rserpool/rpc/browser'.";
-
 /** @param text has passed {@link pageRequestLimits} @throws ApiError */
 export function readPageRequest(text: string): ReadRequest | Lookup {
   try {
     const body: unknown = JSON.parse(text);
     if (isLookup(body)) return body;
-    if (lacksRun(body)) throw new ApiError(400, 'old-client', oldPageText);
     if (isRequest(body)) {
       const position: unknown = body.position === undefined ? undefined : JSON.parse(body.position);
       const journal = body.journal === undefined ? undefined : readSegments(body.journal);
@@ -103,8 +99,8 @@ export function readPageRequest(text: string): ReadRequest | Lookup {
       )
         return knownMembers(body, position, journal);
     }
-  } catch (thrown) {
-    if (thrown instanceof ApiError) throw thrown; // the readers report other mistakes by throwing too
+  } catch {
+    // The readers report mistakes by throwing.
   }
   throw new ApiError(400, 'bad-request', "expected a request of 'rserpool/rpc/browser'");
 }
@@ -132,7 +128,7 @@ function knownMembers(
     run,
     leaves,
     ...routing,
-    position,
+    position: position && { ...position, hasCheckpoint: false },
     prefixes,
     losses: losses && {
       total: losses.total,
@@ -180,12 +176,6 @@ function isLookup(body: unknown): body is Lookup {
   return id === undefined && isText(run, 64) && isText(ticket);
 }
 
-/** Only pages of 0.3 send such a request. All later ones speak the present format. */
-function lacksRun(body: unknown): boolean {
-  const { id, input, run } = body as Fields;
-  return isText(id) && isText(input) && run === undefined;
-}
-
 function isRequest(body: unknown): body is PageRequest {
   const {
     run,
@@ -228,11 +218,10 @@ function areLossCounts(losses: unknown): boolean {
 }
 
 function isPosition(position: unknown): position is PagePosition {
-  const { attempts, items, hasCheckpoint, key, ...texts } = position as Fields;
+  const { attempts, items, key, ...texts } = position as Fields;
   return (
     [attempts, items].every(isCount) &&
-    typeof hasCheckpoint === 'boolean' &&
     (key === undefined || (typeof key === 'string' && historyKey.test(key))) &&
-    Object.values(texts).every((text) => isText(text, 2_000))
+    Object.entries(texts).every(([name, text]) => name === 'hasCheckpoint' || isText(text, 2_000))
   );
 }

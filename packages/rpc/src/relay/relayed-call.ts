@@ -4,7 +4,6 @@ import {
   diverged,
   encodeValue,
   historyNameOf,
-  isAtPaidCheckpoint,
   joinResume,
   keyMarkOf,
   renewalOf,
@@ -99,8 +98,6 @@ export class RelayedCall implements CallObserver, FrameSource, RelayedRun {
   /** The checksums of the stream's prefixes that the page has. */
   #prefixes: string | undefined;
   #losses: PageLosses | undefined;
-  /** Items that the page's reader is known to be through with. */
-  #itemsRead: number;
   #isStream = false;
   /** The handler uses the state, so its items are void if that changes. */
   #isPaced = false;
@@ -128,7 +125,6 @@ export class RelayedCall implements CallObserver, FrameSource, RelayedRun {
     this.#position = { ...position, attempts, history };
     this.#prefixes = request.prefixes;
     this.#losses = request.losses;
-    this.#itemsRead = position.items;
     this.ended = this.#closed.promise;
     // Before the call: a browser that has had a head does not repeat the request by itself.
     this.writer = new FrameWriter(this, respond, newTicket);
@@ -167,20 +163,15 @@ export class RelayedCall implements CallObserver, FrameSource, RelayedRun {
   }
 
   onRoom(): void {
-    const { items, resume } = this.#position;
-    // A server of 0.8.0 behind a gateway may make checkpoints. Ahead of its reader, such a stream would pay for items that nobody takes.
-    const keepsPace = this.#isPaced && isAtPaidCheckpoint(resume, items);
-    if (keepsPace && items > this.#itemsRead) this.writer.pause();
-    else this.#pending?.giveCredit(items);
+    this.#pending?.giveCredit(this.#position.items);
   }
 
   onPause(): ReturnType<FrameSource['onPause']> {
-    const [{ items }, segments] = [this.#position, this.#segments];
+    const segments = this.#segments;
     return {
       ...this.#pauses.termsOf(this.#isStream),
       onConfirmed: () => {
         this.#pauses.onConfirmed();
-        this.#itemsRead = items;
         if (segments !== undefined) this.#pending?.confirm(segments);
       },
     };
@@ -302,7 +293,6 @@ export class RelayedCall implements CallObserver, FrameSource, RelayedRun {
   }
 
   #onSaved(saved: SavedSession): void {
-    if (this.#session !== undefined) this.#pool.onSaved(this.#session);
     if (this.#from === undefined) this.#end({ type: 'new-session', token: tokenOf(saved) });
     else
       this.#add({

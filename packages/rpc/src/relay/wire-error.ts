@@ -9,7 +9,7 @@ import type { Logger } from './api-error.ts';
 const connectionAdvice =
   ' If one page makes more than six calls at once over HTTP/1.1, use HTTP/2 or make fewer calls instead: its queued calls take the connections that its calls with steps need to continue.';
 
-export interface RelayedPool extends Pick<CallingPool, 'name' | 'host' | 'client' | 'onSaved'> {
+export interface RelayedPool extends Pick<CallingPool, 'name' | 'host' | 'client'> {
   /** Whose log has the text of an exception. Default: the gateway's. */
   readonly logger?: Logger;
 }

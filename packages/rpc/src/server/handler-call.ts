@@ -159,11 +159,6 @@ export class HandlerCall implements RunningCall {
     Object.defineProperty(this, 'stream', { value, writable: true, enumerable: true, configurable: true });
   }
 
-  /** Gives a program that still calls this its upgrade step. */
-  checkpoint(): never {
-    throw usageError("a call has no 'checkpoint'. Record progress with 'call.step' instead.");
-  }
-
   get hasReadReceived(): boolean {
     return this.#hasReadReceived;
   }

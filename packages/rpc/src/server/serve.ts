@@ -22,7 +22,6 @@ import { busyMeter, reportLoad, shareSessions } from './balance.ts';
 import { originOf } from '../calls/call-origin.ts';
 import type { Origin } from '../calls/call-origin.ts';
 import { checkEntryOptions } from '../calls/entry-options.ts';
-import type { WithoutDroppedOptions } from '../calls/entry-options.ts';
 import { callLayer } from './call-layer.ts';
 import { Handlers } from './handlers.ts';
 import { schedulerOf } from './scheduler-of.ts';
@@ -81,8 +80,7 @@ export async function serve<H extends object, Options = unknown, Schemas = unkno
   pool: string,
   handlers: H & Checked<H, Schemas, Exact>,
   options: CheckedOptions<ServeOptions<H, ContextOf<H>>, H, Options, Schemas> &
-    StrictlyChecked<Exact, Options> &
-    WithoutDroppedOptions,
+    StrictlyChecked<Exact, Options>,
 ): Promise<PoolServer<ServedApi<H, Options, Schemas>>> {
   poolName(pool, 'pool');
   const checked = checkEntryOptions<ServeOptions<object, unknown>>('serve', options, serveChecks, [

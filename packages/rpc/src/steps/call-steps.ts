@@ -148,8 +148,7 @@ export class CallSteps implements InvocationOwner {
 
   #whyNoSteps(conflict: string | undefined): string | undefined {
     if (conflict !== undefined) return `steps cannot be used in a call with ${conflict}`;
-    // A call that has a journal continues, even if the server that began it has demanded no key.
-    if (this.served.isResumable || this.served.journal !== undefined) return undefined;
+    if (this.served.isResumable) return undefined;
     return "a call with steps needs a session, a 'key' or a 'parent', or a retry would run its steps again. Pass '{ key }' as the call's second argument, with the same key in each retry.";
   }
 

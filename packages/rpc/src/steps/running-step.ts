@@ -106,16 +106,6 @@ export class RunningStep implements ParentCall {
     if (call !== undefined) call.state = hasSucceeded ? 'succeeded' : 'failed';
   }
 
-  /** A client of 0.8.0 in the same process asks for this. Without an answer, it would derive another idempotency key. */
-  innerOrder(): 'sorted' {
-    return 'sorted';
-  }
-
-  /** Such a client calls this too. */
-  countInner(): void {
-    // A call with steps always counts as one with effects.
-  }
-
   /** What the source yields beyond the recorded parts. @throws TypeError if it neither continues nor repeats those */
   async *newParts(source: Source): AsyncGenerator {
     let repeated = 0;

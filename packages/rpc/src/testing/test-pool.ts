@@ -9,7 +9,6 @@ import type { Pool } from '../client/client-types.ts';
 import { connect } from '../client/connect.ts';
 import type { ConnectOptions } from '../client/connect.ts';
 import { checkEntryOptions } from '../calls/entry-options.ts';
-import type { WithoutDroppedOptions } from '../calls/entry-options.ts';
 import { storeCheck } from '../named/store.ts';
 import type { Store } from '../named/store.ts';
 import { serveChecks } from '../server/serve-options.ts';
@@ -105,8 +104,7 @@ const testPoolChecks: Checks<AnyTestPoolOptions> = {
 export async function testPool<H extends object, Options = unknown, Schemas = unknown, Exact = unknown>(
   handlers: H & Checked<H, Schemas, Exact>,
   options: CheckedOptions<TestPoolOptions<H, ContextOf<H>>, H, Options, Schemas> &
-    StrictlyChecked<Exact, Options> &
-    WithoutDroppedOptions,
+    StrictlyChecked<Exact, Options>,
 ): Promise<SchemaClient<H, Options, Schemas> & Pool<H> & TestControls> {
   const {
     interruptSteps = false,

@@ -203,16 +203,12 @@ test.each([[{ attempts: 3 }], [3], [new Map()]])(
   },
 );
 
-test('a Call is no parent, and has no checkpoints', async () => {
+test('a Call is no parent', async () => {
   const charge = vi.fn();
   const { pool: bank } = await servedPool({ charge: () => void charge() });
   const { pool } = await servedPool({
     pay: (_: undefined, call: Call) => bank.charge(undefined, { parent: call as never }),
-    commit: (_: undefined, call: Call) => (call.checkpoint as () => unknown)(),
   });
   expect((await errorOf(pool.pay())).message).toContain('expected a step, got a Call');
-  expect((await errorOf(pool.commit())).message).toContain(
-    "no 'checkpoint'. Record progress with 'call.step'",
-  );
   expect(charge).not.toHaveBeenCalled();
 });

@@ -74,28 +74,19 @@ plain.place({ sku: 'tea' });
 // @ts-expect-error the schema needs it too
 orders.session().place({ count: 1 });
 
-type Flag = 'strict' | 'unwind' | 'strictHooks' | 'compatibility' | 'callerHeaders' | 'moveAfterEachCall';
-declare const flags: Flag & (keyof ServeOptions | keyof ConnectOptions | keyof HandlerOptions | keyof TestPoolOptions);
-flags satisfies never;
-
 const greeter = { hello: (name: string) => name };
-const shared = { methods: ['hello'], unwind: true } as const;
 // @ts-expect-error no options
 serve('p', greeter);
 // @ts-expect-error no methods
 serve('p', greeter, {});
-// @ts-expect-error a flag
-serve('p', greeter, { methods: ['hello'], strict: true });
-// @ts-expect-error a flag in shared options
-serve('p', greeter, shared);
 // @ts-expect-error an unknown option
 serve('p', greeter, { methods: ['hello'], middleware: login });
-// @ts-expect-error a flag
-connect('p', { strictHooks: true });
-// @ts-expect-error a dropped option
-handler(greeter, { pool: 'p', methods: ['hello'], callerHeaders: [] });
-// @ts-expect-error a dropped option
-testPool(greeter, { methods: ['hello'], moveAfterEachCall: true });
+// @ts-expect-error an unknown option
+connect('p', { middleware: login });
+// @ts-expect-error an unknown option
+handler(greeter, { pool: 'p', methods: ['hello'], middleware: login });
+// @ts-expect-error an unknown option
+testPool(greeter, { methods: ['hello'], middleware: login });
 // @ts-expect-error the second parameter would get the Call
 serve('p', { remove: (name: string, force = false) => force }, { methods: ['remove'] });
 // @ts-expect-error no plain data

@@ -5,12 +5,11 @@ import { eventType, overloadedType, requestType } from '../../src/browser/protoc
 import { appOf, failureOf, itemsOf, url } from '../web-app.ts';
 import type { Send } from '../web-app.ts';
 
-const lineResponse = (frame: object): Response =>
-  new Response(`${JSON.stringify(frame)}\n`, { headers: { 'content-type': overloadedType } });
+const overloadedLine = `${JSON.stringify({ full: true, error: { code: 'overloaded', message: 'full' } })}\n`;
 const overloaded = (): Response =>
-  lineResponse({ full: true, error: { code: 'overloaded', message: 'full' } });
+  new Response(overloadedLine, { headers: { 'content-type': overloadedType } });
 
-test('a request without a run is not made, and its page is told to upgrade', async () => {
+test('a request without a run is not made', async () => {
   const pay = vi.fn();
   const { send } = appOf(1, { methods: ['pay'] }, { pay });
   const body = JSON.stringify({ id: 'a', tries: 0, input: 'null' });
@@ -20,21 +19,8 @@ test('a request without a run is not made, and its page is told to upgrade', asy
     body,
   });
   expect(response.status).toBe(400);
-  expect(await response.json()).toMatchObject({
-    error: {
-      code: 'old-client',
-      message: expect.stringContaining('before 0.8.0. Reload the page') as string,
-    },
-  });
+  expect(await response.json()).toMatchObject({ error: { code: 'bad-request' } });
   expect(pay).not.toHaveBeenCalled();
-});
-
-test('a gateway that answers in lines fails the call at once, which may have run', async () => {
-  const fetch = vi.fn<Send>(() => Promise.resolve(lineResponse({ result: '1' })));
-  const call = appOf(1).open({ fetch }).session().view();
-  await expect(call).rejects.toThrow('before 0.8.0. Upgrade that gateway.');
-  expect(await failureOf(call)).toMatchObject({ code: 'old-server', done: undefined });
-  expect(fetch).toHaveBeenCalledOnce();
 });
 
 test.each([
@@ -52,18 +38,23 @@ test.each([
   expect(world.effects).toEqual([price]);
 });
 
-test("every position has 'hasCheckpoint', without which a relay of 0.8.0 rejects it", async () => {
-  const { open, send } = appOf(Infinity);
-  const positions: unknown[] = [];
-  const fetch: Send = (to, init) => {
-    const { position } = JSON.parse(init.body as string) as { position?: string };
-    if (position !== undefined) positions.push(JSON.parse(position));
-    return send(to, init);
-  };
-  await itemsOf(open({ fetch }).session().ask(2));
-  expect(positions.length).toBeGreaterThan(0);
-  for (const position of positions) expect(position).toHaveProperty('hasCheckpoint', false);
-});
+test.each([false, undefined])(
+  "every position has 'hasCheckpoint' for relays of 1.0.0, also after a request in which that is %s",
+  async (hasCheckpoint) => {
+    const { open, send } = appOf(Infinity);
+    const positions: object[] = [];
+    const fetch: Send = (to, init) => {
+      const request = JSON.parse(init.body as string) as { position?: string };
+      if (request.position === undefined) return send(to, init);
+      positions.push(JSON.parse(request.position) as object);
+      const position = JSON.stringify({ ...positions.at(-1), hasCheckpoint });
+      return send(to, { ...init, body: JSON.stringify({ ...request, position }) });
+    };
+    await itemsOf(open({ fetch }).session().ask(2));
+    expect(positions.length).toBeGreaterThan(1);
+    for (const position of positions) expect(position).toHaveProperty('hasCheckpoint', false);
+  },
+);
 
 test('a stored entry with a checkpoint opens with its state, and loses those lines at the next change', async () => {
   const { open, storage } = appOf(1);
@@ -74,10 +65,10 @@ test('a stored entry with a checkpoint opens with its state, and loses those lin
   expect(storage.get(url)).not.toContain('\n');
 });
 
-test('a checkpoint of a server of 0.8.0 is stored, and a page that repeats the call continues there', async () => {
+test('a change before the end of a call is stored with its position, and a page that repeats the call continues there', async () => {
   const { open, storage, send } = appOf(1);
   await open().session({ storage }).add('tea');
-  const position = JSON.stringify({ attempts: 1, items: 0, hasCheckpoint: true, key: 'first' });
+  const position = JSON.stringify({ attempts: 1, items: 0, hasCheckpoint: false, key: 'first' });
   const event = `data: ${JSON.stringify({ token: storage.get(url), changed: true, position })}\n\n`;
   const body = new ReadableStream({ start: (stream) => stream.enqueue(Buffer.from(event)) });
   const page = open({

@@ -13,7 +13,7 @@ async function* ask(call: Call, state: State): AsyncGenerator {
   }
 }
 
-test('Stop ends a stream cleanly whose step has moved to an instance that reports no steps, as 0.8.0', async () => {
+test('Stop ends a stream cleanly whose step has moved to an instance that reports no steps', async () => {
   const { open, send, storage } = appOf<new () => object>(
     Infinity,
     { methods: chatMethods },

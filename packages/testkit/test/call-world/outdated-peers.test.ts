@@ -10,7 +10,6 @@ import { describe, expect, it } from 'vitest';
 import { newCallClient } from '../../src/index.ts';
 
 const registrars = ['r'];
-const advice = 'Upgrade every process to rserpool 0.8.0 first, and remove any compatibility setting.';
 const ignore = (): void => undefined;
 
 type Server = (session: ServedSession, context: ServiceContext) => ServedSessionHandler;
@@ -32,18 +31,15 @@ function currentServer(runs: string[] = []): Server {
     new CallServer(session, { host, service, digest: String, scheduler: new CallScheduler(host) });
 }
 
-/** Greets as a server of that version does. @param requests gets the text of each */
-function outdatedServer(version: number, requests: string[] = []): Server {
-  const greeting: CallReply =
-    version === 1
-      ? { type: 'error', id: 0, state: 0 }
-      : { type: 'welcome', version, methods: ['work'], keys: [] };
+/** @param requests gets the text of each */
+function outdatedServer(requests: string[] = []): Server {
+  const greeting: CallReply = { type: 'welcome', version: 5, methods: ['work'], keys: [] };
   return (session) => ({
     ...{ onState: ignore, onStateRefused: ignore, onWritable: ignore, onDown: ignore },
     onMessage({ data }) {
       const text = new TextDecoder().decode(data);
       requests.push(text);
-      if (text.includes(version === 1 ? '"id":0' : '"hello"')) session.send(callMessage(greeting));
+      if (text.includes('"hello"')) session.send(callMessage(greeting));
     },
   });
 }
@@ -72,9 +68,9 @@ function poolOf(...servers: Server[]) {
   return { world, user, logged };
 }
 
-describe.each([1, 2, 5])('a server of version %i', (version) => {
-  it.each(['a session', 'no session'])('fails a call of %s at once, with the upgrade step', (kind) => {
-    const { world, user, logged } = poolOf(outdatedServer(version), outdatedServer(version));
+describe('a server of an earlier version', () => {
+  it.each(['a session', 'no session'])('fails a call of %s at once', (kind) => {
+    const { world, user, logged } = poolOf(outdatedServer(), outdatedServer());
     const client = newCallClient(user, 'p', { silenceTimeoutMs: 5_000 });
     const caller = kind === 'a session' ? client.session() : client;
     const ends: CallOutcome[] = [];
@@ -83,17 +79,17 @@ describe.each([1, 2, 5])('a server of version %i', (version) => {
       world.clock.runFor(300);
       expect(ends).toHaveLength(calls);
     }
-    const message = `work: the servers are too old for this client. ${advice}`;
+    const message = 'work: the servers are too old for this client. Upgrade them.';
     for (const end of ends)
       expect(end).toMatchObject({ failure: { code: 'old-server', message }, done: false });
     expect(logged('old server')).toContain(
-      `a server speaks version ${version} of the format of calls, so it gets no calls. ${advice}`,
+      'a server speaks version 5 of the format of calls, and this client version 6, so it gets no calls. Upgrade the server.',
     );
   });
 
   it('gets no call, and costs none, beside a current server', () => {
     const requests: string[] = [];
-    const { world, user } = poolOf(outdatedServer(version, requests), currentServer());
+    const { world, user } = poolOf(outdatedServer(requests), currentServer());
     const client = newCallClient(user, 'p', { silenceTimeoutMs: 5_000 });
     const results: unknown[] = [];
     for (let calls = 0; calls < 40; calls++) {
@@ -106,10 +102,9 @@ describe.each([1, 2, 5])('a server of version %i', (version) => {
   });
 });
 
-describe('a client of an earlier version', () => {
-  const hello = { type: 'hello', session: 'name', hasState: false, state: 0, workingMs: 1_000 } as const;
+describe('a client', () => {
+  const hello = { type: 'hello', session: 'name', workingMs: 1_000 } as const;
   const call = { type: 'call', id: 3, method: 'work', attempt: 1, received: 0, taken: 0 } as const;
-  const reason = `this client is too old for the server. ${advice}`;
 
   function send(...requests: CallRequest[]) {
     const runs: string[] = [];
@@ -133,28 +128,29 @@ describe('a client of an earlier version', () => {
     return { runs, replies, warnings: logged('old client') };
   }
 
-  it.each([2, 5])('is sent away with the upgrade step in version %i', (version) => {
-    const { runs, replies, warnings } = send(
-      { ...hello, version },
-      { ...call, id: 0, method: '' },
-      { type: 'open', session: 1 },
-      { ...call, id: 2, session: 1 },
-      call,
-    );
-    expect(replies).toMatchObject([
-      { type: 'welcome', version },
-      { type: 'away', id: 1, reason, begun: [] },
-      { type: 'away', id: 3, reason, begun: [] },
-    ]);
-    expect(runs).toEqual([]);
-    expect(warnings).toEqual([
-      `a client speaks version ${version} of the format of calls, so its calls are rejected. ${advice}`,
-    ]);
+  it('of an earlier version is rejected', () => {
+    expect(send({ ...hello, version: 5 }, call)).toEqual({
+      runs: [],
+      replies: [],
+      warnings: [
+        'a client speaks version 5 of the format of calls, and this server version 6, so it is rejected. Upgrade the client.',
+      ],
+    });
   });
 
-  it('gets an error for the state that it holds in version 1', () => {
-    const { runs, replies } = send({ ...hello, hasState: true, state: 7 }, call);
-    expect(replies).toEqual([{ type: 'error', id: 3, state: 7, value: { code: 'failed', message: reason } }]);
-    expect(runs).toEqual([]);
+  it.each([
+    ['the fewest fields', [{ ...hello, version: 6 }]],
+    [
+      'the messages of 1.0.0',
+      [
+        { ...hello, version: 6, hasState: false, state: 0 },
+        { ...call, id: 0, method: '' },
+      ],
+    ],
+  ] as const)('that greets with %s gets a welcome and its result', (_, greeting) => {
+    expect(send(...greeting, call).replies).toMatchObject([
+      { type: 'welcome', version: 6, hasNames: true },
+      { type: 'result', id: 3, value: 'done' },
+    ]);
   });
 });

@@ -61,8 +61,6 @@ export class Job {
   readonly rejectedSteps = new Set<string>();
   /** Its call has neither a session nor a key. */
   isKeyless = false;
-  /** A run has reached a step at a server that demands no key. */
-  mayLackKey = false;
   /** A run has thrown what must leave its call unfinished. */
   hasKeptKeys = false;
   /** The most items that a reader has asked for. */

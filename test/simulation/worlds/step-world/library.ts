@@ -1,6 +1,6 @@
 // What `serve` and `connect` put together, on the hosts of a virtual world.
 import { CallScheduler, CallServer } from '@rserpool/rpc-engine';
-import type { JournalCipher, RunningCall, ServedCall } from '@rserpool/rpc-engine';
+import type { JournalCipher } from '@rserpool/rpc-engine';
 import { ServedSession, plainCookies } from '@rserpool/pool-engine';
 import type { Message } from '@rserpool/pool-engine';
 import type { ElementService, ServiceContext, UserProcess } from '@rserpool/virtual-network';
@@ -22,13 +22,6 @@ export type { CallingPool };
 
 export const drainTimeoutMs = 400;
 
-/** Starts the steps of a call that has neither a session nor a key, as a server of 0.8.0 may. Any other server must then continue it. */
-class KeylessHandlers extends Handlers {
-  override run(served: ServedCall, state: object): RunningCall {
-    return super.run(Object.defineProperty(served, 'isResumable', { value: true }), state);
-  }
-}
-
 /** What a world wants to know of a server. */
 export interface ServerWatch {
   onSealed(segment: Uint8Array, data: Uint8Array): void;
@@ -41,7 +34,6 @@ export function serviceOf(
   { host, poolHandle, seal, accepts }: ServiceContext,
   handlers: object,
   options: ServiceOptions<object, unknown>,
-  demandsNoKey = false,
 ): ElementService {
   const servers: CallServer[] = [];
   const ciphers = journalCiphers('pool', () => [new Uint8Array(32)]);
@@ -56,7 +48,7 @@ export function serviceOf(
   const parts = {
     host,
     digest,
-    service: new (demandsNoKey ? KeylessHandlers : Handlers)('pool', handlers, options, () => undefined),
+    service: new Handlers('pool', handlers, options, () => undefined),
     scheduler: new CallScheduler(host),
     sealing: {
       poolHandle,
@@ -99,7 +91,6 @@ export function poolOf(books: Books, user: UserProcess, name: string): CallingPo
     waitingHooks: new Set(),
     client: newCallClient(user, name, { silenceTimeoutMs: 600, connectTimeoutMs: 400, onFailover }),
     obstacleOf: () => 'a fault',
-    onSaved: () => undefined,
   };
   return pool as CallingPool; // the rest of it opens sockets
 }

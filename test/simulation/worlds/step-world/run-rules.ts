@@ -11,7 +11,6 @@ interface RunningServer {
   readonly name: string;
   readonly books: Books;
   readonly host: Host;
-  readonly demandsNoKey: boolean;
 }
 
 /** Follows one run of a handler, and checks that each of its steps may start. */
@@ -85,7 +84,7 @@ export class RunRules {
 
   /** @returns what each attempt calls first */
   reach(site: StepSite): (drawn: DrawnOptions | undefined) => void {
-    const { books, demandsNoKey } = this.#server;
+    const { books } = this.#server;
     const [job, delivery, last, items] = [this.#job, this.#delivery, this.#last, this.#items];
     const { name, kind, role, group } = site;
     const isCleanup = role === 'cleanup' || this.#hasLeftBySource;
@@ -93,13 +92,12 @@ export class RunRules {
     if (!delivery.isCancelled) delivery.calledInTime.set(name, { kind, items });
     if (this.#unreached.length === 0)
       for (const called of this.#run.reached) delivery.calledOnTrack.add(called);
-    job.mayLackKey ||= demandsNoKey;
     if (job.outcomesOf(name).length === 0) delivery.of.onPoint('confirmation');
     return (drawn) => {
       books.count('steps');
       books.trace?.(`job ${job.id}: ${this.#server.name} starts '${name}'`);
       drawn?.onAttempt(delivery.heldEntries);
-      if (job.isKeyless && !job.mayLackKey)
+      if (job.isKeyless)
         books.violation('steps-need-a-key', job, `'${name}' starts without a session or a key`);
       if (this.isDiscarded) books.violation('discarded-runs-start-no-step', job, `'${name}' starts`);
       // A server that was frozen cannot know what its client has got since.

@@ -161,7 +161,6 @@ class StepWorld {
       ...(this.#hasState ? ['view', 'add', 'tip', 'setRate', 'meter', 'skip'] : []),
     ];
     const usesOptions = this.#usesOptions;
-    const demandsNoKey = !this.#hasState && books.draw.chance(0.4);
     const options = {
       methods,
       ...(books.draw.chance(0.3) && { around: (_: Call, next: () => Promise<unknown>) => next() }),
@@ -180,7 +179,6 @@ class StepWorld {
           books,
           bank,
           usesOptions,
-          demandsNoKey,
           host: context.host,
           isNewer: books.draw.chance(0.5),
         };
@@ -189,7 +187,6 @@ class StepWorld {
           context,
           this.#hasState ? shopClass(server) : shopObject(server),
           options,
-          demandsNoKey,
         );
       },
     });

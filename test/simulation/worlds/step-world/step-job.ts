@@ -62,7 +62,7 @@ export class StepJob {
     }
   }
 
-  /** A call that has begun its steps continues anywhere, so a rejected one has had none. */
+  /** The rejection comes before the first step. */
   #auditKeylessRejection(): void {
     const { books, job } = this.#customer;
     books.count('rejected without a key');

@@ -22,7 +22,6 @@ export interface Server {
   /** It has another field, has added some steps and removed others, and sends the bank another input. */
   readonly isNewer: boolean;
   readonly usesOptions: boolean;
-  readonly demandsNoKey: boolean;
 }
 
 /** A right handler may be this much slower in one run than in another. */
