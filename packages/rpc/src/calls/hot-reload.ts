@@ -59,7 +59,7 @@ export function replacingReloaded(
     servers.delete(server);
   }
   servers.add(server);
-  if (origin.module !== undefined) markRunningCode([...own, server]);
+  if (origin.module !== undefined) started.enterWith([...own, server]);
   starting.then(({ signal }) => {
     // One that is being replaced stays known until it has drained, so that all new ones wait for it.
     signal.addEventListener('abort', () => {
@@ -72,15 +72,6 @@ export function replacingReloaded(
 function mayBeReload(before: Origin, now: Origin): boolean {
   if (now.file === '' || before.file !== now.file) return false;
   return now.isInDevServer ? now.module === undefined : before.version !== now.version;
-}
-
-function markRunningCode(own: readonly Server[]): void {
-  // Until its first AsyncLocalStorage is used, Node 20 has one context for all that continues after an `await`. The mark must not stay there.
-  void (async () => {
-    await Promise.resolve();
-    started.enterWith(undefined);
-  })();
-  started.enterWith(own);
 }
 
 /**

@@ -1,4 +1,3 @@
-import { setMaxListeners } from 'node:events';
 import { asDiagnosis } from '@rserpool/rpc-engine';
 import { AsyncContext } from '@rserpool/runtime';
 
@@ -25,7 +24,7 @@ export class Cancellation {
   }
 
   get signal(): AbortSignal {
-    this.#own ??= newController();
+    this.#own ??= new AbortController();
     if (this.hasFired) this.#own.abort(this.#reason);
     return this.#own.signal;
   }
@@ -36,7 +35,7 @@ export class Cancellation {
    */
   get innerSignal(): AbortSignal {
     if (this.#phase === 'cancelled' || (this.hasFired && this.#own !== undefined)) return this.signal;
-    return (this.#inner ??= newController()).signal;
+    return (this.#inner ??= new AbortController()).signal;
   }
 
   /** Makes abort listeners run in the current async context, which includes what hooks have added to it. */
@@ -60,10 +59,4 @@ export class Cancellation {
 
 export function abortError(text: string): Error {
   return asDiagnosis(new DOMException(text, 'AbortError'));
-}
-
-function newController(): AbortController {
-  const controller = new AbortController();
-  setMaxListeners(Infinity, controller.signal); // one for each inner call
-  return controller;
 }

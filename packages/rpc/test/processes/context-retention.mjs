@@ -1,6 +1,6 @@
 // Makes requests with an object in their async context, and prints the names of those whose object is never collected.
 // Needs --expose-gc. The argument is the transport.
-import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PoolElement, PoolUser } from 'rserpool';
 import { Registrar, connect, serve, silent } from 'rserpool/rpc';
@@ -13,10 +13,7 @@ const requests = [];
 function request(name, work) {
   const store = { name };
   requests.push(new WeakRef(store));
-  // On Node 20 a promise holds the context in which it was made, so the caller gets one from outside.
-  return new Promise((resolve, reject) => {
-    new AsyncResource('request').runInAsyncScope(() => storage.run(store, work).then(resolve, reject));
-  });
+  return storage.run(store, work);
 }
 
 class Counter {
