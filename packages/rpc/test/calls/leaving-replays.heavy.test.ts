@@ -61,8 +61,8 @@ describe.each(['token', 'named'])('the Node client in a %s session', (kind) => {
     [itemsRead, 'says goodbye'],
   ] as const)(
     "gets 'withdrawn' for a break before item %i is repeated, if the handler %s",
-    async (...how) => {
-      const { counter, items } = await replaying(...how);
+    async (pauseAt, onCancel) => {
+      const { counter, items } = await replaying(pauseAt, onCancel);
       await expect(items.return?.()).rejects.toMatchObject({ code: 'withdrawn' });
       expect(await counter.view()).toBe(0);
     },
