@@ -13,7 +13,7 @@ function stem(name: string): string {
   return name
     .toLowerCase()
     .replaceAll(/[-_]/g, '')
-    .replace(/(?<=.{3})(ms|millis|seconds|secs?|bytes)$/, '');
+    .replace(/(.{3})(?:ms|millis|seconds|secs?|bytes)$/, '$1');
 }
 
 /** A slip adds, drops or replaces a letter, or swaps two. */
