@@ -25,6 +25,10 @@ export default {
       ],
       'Start processes through @rserpool/runtime/child-process.',
     ),
+    'no-add-abort-listener': forbid(
+      ['Identifier[name="addAbortListener"]'],
+      'Subscribe with `onAbort` of @rserpool/runtime.',
+    ),
     'no-polling-loop': forbid(
       [':matches(WhileStatement, DoWhileStatement) CallExpression[callee.name=/^(setTimeout|sleep)$/]'],
       'Wait with `until` of @rserpool/testkit/until.',

@@ -18,6 +18,8 @@ const plants = [
   ['no-restricted-properties', 'packages/transport/src/tick.ts', 'process.nextTick(work);'],
   ['no-restricted-imports', 'packages/sctp/src/link/timer.ts', "import { setTimeout } from 'node:timers';"],
   ['no-function-source', 'packages/rpc/src/text.ts', 'Function.prototype.toString.call(work);'],
+  ['no-add-abort-listener', 'packages/rpc/src/abort.ts', "import { addAbortListener } from 'node:events';"],
+  ['no-add-abort-listener', 'packages/pool/src/abort.ts', 'events.addAbortListener(signal, work);'],
   ['no-child-process', 'packages/sara/src/spawn.ts', "import { spawn } from 'node:child_process';"],
   ['no-child-process', 'packages/runtime/src/spawn.ts', "import { spawn } from 'node:child_process';"],
   ['no-child-process', 'packages/jobs/src/late-spawn.ts', "await import('child_process');"],

@@ -1,7 +1,6 @@
-import { addAbortListener } from 'node:events';
 import { callFailures } from '@rserpool/rpc-engine';
 import { ErrorCode } from '@rserpool/pool';
-import { nextTurn, performance } from '@rserpool/runtime';
+import { nextTurn, onAbort, performance } from '@rserpool/runtime';
 import type { CallTries } from './call-tries.ts';
 import type { WaitingHooks } from './calling-pool.ts';
 import { longestTimerMs } from './outgoing-call.ts';
@@ -96,12 +95,12 @@ export class HookLimit implements WaitingHooks {
     // Also if the limit has passed, only a timer interrupts. So a hook can still log or replace the error of the try that has just failed.
     const delayMs = this.#firedSignal === undefined ? limitMs : 0;
     const timer = delayMs > longestTimerMs ? undefined : timers.setTimeout(() => this.#onExpiry(), delayMs);
-    const listeners = this.#signals
+    const unsubscribes = this.#signals
       .filter(({ aborted }) => !aborted)
-      .map((signal) => addAbortListener(signal, () => this.#onExpiry()));
+      .map((signal) => onAbort(signal, () => this.#onExpiry()));
     const stop = (): void => {
       timers.clearTimeout(timer);
-      for (const listener of listeners) listener[Symbol.dispose]();
+      for (const unsubscribe of unsubscribes) unsubscribe();
       waitingHooks.delete(this);
     };
     waitingHooks.add(this);

@@ -1,4 +1,3 @@
-import { addAbortListener } from 'node:events';
 import { callFailures, isStopFailure, withLosses } from '@rserpool/rpc-engine';
 import type {
   CallAttempt,
@@ -13,7 +12,7 @@ import type { FailoverReason } from '@rserpool/pool-engine';
 import { ErrorCode } from '@rserpool/pool';
 import { deferred, guarded } from '@rserpool/pool/internal';
 import type { Deferred } from '@rserpool/pool/internal';
-import { AsyncContext, messageOf, performance } from '@rserpool/runtime';
+import { AsyncContext, messageOf, onAbort, performance } from '@rserpool/runtime';
 import { CallError, endingOfGivenUp, errorOfCall, markUnfinished } from '../calls/call-error.ts';
 import type { CallRequest } from './call-request.ts';
 import type { ClientCall } from '../calls/hooks.ts';
@@ -39,7 +38,7 @@ export class OutgoingCall implements CallObserver {
   #timer: NodeJS.Timeout | undefined;
   /** Changes when the timer is restarted or stopped, which invalidates an expiry that has not been handled yet. */
   #timerVersion = 0;
-  #listeners: Disposable[] | undefined;
+  #unsubscribes: (() => void)[] | undefined;
   #handle: CallHandle | undefined;
   #isSettled = false;
   /** A call with steps was stopped, and its server has yet to say how that ends. This is its error then. */
@@ -286,8 +285,7 @@ export class OutgoingCall implements CallObserver {
 
   #obey(signal: AbortSignal): void {
     const abort = (): void => this.#giveUp(ErrorCode.aborted, 'the call was aborted', signal.reason);
-    if (signal.aborted) abort();
-    if (!this.#isSettled) (this.#listeners ??= []).push(addAbortListener(signal, abort));
+    if (!this.#isSettled) (this.#unsubscribes ??= []).push(onAbort(signal, abort));
   }
 
   #timeOut(timeoutMs: number): void {
@@ -351,7 +349,7 @@ export class OutgoingCall implements CallObserver {
   #settle(isDone = false): void {
     this.#isSettled = true;
     this.#stopTimer();
-    for (const listener of this.#listeners ?? []) listener[Symbol.dispose]();
+    for (const unsubscribe of this.#unsubscribes ?? []) unsubscribe();
     const { upload, parent, options, target, method } = this.#request;
     if (options.key === undefined) parent?.onInnerSettled(target.pool.name, method, isDone);
     if (upload !== undefined) this.context.run(() => upload.close(isDone));
