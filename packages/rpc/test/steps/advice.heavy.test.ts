@@ -43,7 +43,7 @@ test.each<[RegExp, (call: Call) => Promise<unknown>]>([
 
 test('an HTTP caller can tell a blocked call from the unfinished one', async () => {
   const { order } = await servedOrder((call) => call.step('a', unavailable));
-  expect(shownOf(await errorOf(order.run(1)), silent).message).toContain('repeat it in its session');
+  expect(shownOf(await errorOf(order.run(1)), silent).message).toContain('repeat it to resume it');
   expect(shownOf(await errorOf(order.run(2)), silent).message).toContain('this call is blocked');
 });
 
