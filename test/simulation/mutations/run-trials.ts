@@ -78,16 +78,18 @@ export async function inParallel<T>(
 /** The compiled module that the mutated source is loaded in place of. */
 function mutatedModule(of: string, mutation: Mutation): { readonly url: string; readonly source: string } {
   const source = readFileSync(new URL(`${of}/src/${mutation.file}`, packages), 'utf8');
+  const isLoadedFromSource = of === 'sara' || of === 'rpc';
   const { outputText } = ts.transpileModule(mutate(source, mutation), {
     compilerOptions: {
       target: ts.ScriptTarget.ES2023,
       module: ts.ModuleKind.ESNext,
       verbatimModuleSyntax: true,
-      rewriteRelativeImportExtensions: true,
+      rewriteRelativeImportExtensions: !isLoadedFromSource,
     },
   });
-  const loaded =
-    of === 'sara' || of === 'rpc' ? `src/${mutation.file}` : `dist/${mutation.file.replace(/\.ts$/, '.js')}`;
+  const loaded = isLoadedFromSource
+    ? `src/${mutation.file}`
+    : `dist/${mutation.file.replace(/\.ts$/, '.js')}`;
   return {
     url: new URL(`${of}/${loaded}`, packages).href,
     source: outputText,
