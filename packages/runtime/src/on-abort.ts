@@ -1,6 +1,8 @@
+import { addAbortListener } from 'node:events';
+
 interface Subscription {
   readonly callbacks: Set<() => void>;
-  readonly listener: () => void;
+  readonly listener: Disposable;
 }
 
 const subscriptions = new WeakMap<AbortSignal, Subscription>();
@@ -18,17 +20,17 @@ export function onAbort(signal: AbortSignal | undefined, callback: () => void): 
   callbacks.add(callback);
   return () => {
     if (!callbacks.delete(callback) || callbacks.size > 0) return;
-    signal.removeEventListener('abort', listener);
+    listener[Symbol.dispose]();
     subscriptions.delete(signal);
   };
 }
 
 function subscribe(signal: AbortSignal): Subscription {
   const callbacks = new Set<() => void>();
-  const listener = (): void => {
+  // Unlike with `addEventListener`, another listener's `stopImmediatePropagation()` cannot hide the abort.
+  const listener = addAbortListener(signal, () => {
     for (const callback of callbacks) callback();
-  };
-  signal.addEventListener('abort', listener, { once: true });
+  });
   subscriptions.set(signal, { callbacks, listener });
   return { callbacks, listener };
 }

@@ -34,3 +34,12 @@ test.each(clients)('the signal aborts all calls with %s', async (_, options) => 
   for (const [code] of await Promise.all(calls.map(failureOf))) expect(code).toBe('aborted');
   expect(listenerCount(stop.signal)).toBe(0);
 });
+
+test('an earlier listener cannot hide the abort from a call', async () => {
+  const { pool } = await servedPool(service);
+  const stop = new AbortController();
+  stop.signal.addEventListener('abort', (event) => event.stopImmediatePropagation());
+  const call = pool.hang(undefined, { signal: stop.signal });
+  stop.abort();
+  expect((await failureOf(call))[0]).toBe('aborted');
+});
