@@ -13,6 +13,8 @@ export const idleDispatcher = {
   registrationsByServer: {},
   subscriptions: 0,
   abandonedCalls: 0,
+  isReplicated: true,
+  givenUp: {},
   refused,
   dropped: {},
   ended: {},

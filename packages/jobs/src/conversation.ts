@@ -16,22 +16,14 @@ import * as z from 'zod';
  */
 
 /**
- * Each side names its version in its first message, and rejects one below {@link oldestFormatVersion}; no version means 1. Unknown members are ignored.
+ * Each side names its version in its first message, and rejects one below its own; no version means 1. Unknown members are ignored.
  * See docs/reference/formats/jobs.md.
  */
 export const formatVersion = 4;
-/** That of 0.8.0. */
-export const oldestFormatVersion = 3;
-/** Before this version, `**` in a pattern is `*`. A job with it would lose its deeper files. */
-export const globstarFormatVersion = 4;
 
 /** Why a peer with a lower version is rejected. */
-export const outdatedText = (peer: string, version: number): string =>
-  `${peer} runs an rserpool older than 0.8.0 (job format ${version}, expected ${oldestFormatVersion}); upgrade it to 0.8.0 or later`;
-
-/** Why a job with `**` in a pattern is not exchanged with a peer below {@link globstarFormatVersion}. */
-export const noGlobstarText = (peer: string): string =>
-  `${peer} runs rserpool 0.8.0, where ** in --return misses files in deeper folders; upgrade it, or write * for each level of folders`;
+export const wrongVersionText = (peer: string, version: number): string =>
+  `${peer} uses version ${version} of the job format instead of ${formatVersion}; upgrade its rserpool`;
 
 /** A job ends if its element and its user cannot reach each other for this time, so that neither waits for ever. */
 export const maxKeepMs = 600_000;
@@ -131,8 +123,6 @@ export const jobRequestSchema = z.object({
   memoryBytes: z.number().positive().optional(),
   /** The job has the TMPDIR of its machine, instead of one of its own. */
   sharesTmpdir: z.boolean().optional(),
-  /** Only clients of 0.8.0 with `--compatibility 0.1` send it. Their jobs are rejected. */
-  killsAtOnce: z.boolean().optional(),
 });
 export type JobRequest = z.infer<typeof jobRequestSchema>;
 

@@ -64,12 +64,7 @@ describe('a token', () => {
   });
 
   test.each([
-    [
-      'another key',
-      { cookies: keysOf(2) },
-      'state-refused',
-      /refused the session's state.*plain cookie of 0.8.0/,
-    ],
+    ['another key', { cookies: keysOf(2) }, 'state-refused', /refused the session's state.*plain cookie/],
     ['no resumption', { resumable: false }, 'no-element', /'resumable: true'/],
   ])('opens no session at a server with %s', async (_name, options, code, cause) => {
     ignoreStalls();

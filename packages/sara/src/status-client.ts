@@ -31,8 +31,8 @@ export async function readStatus(at: Address, log: Log = silent): Promise<Dispat
   const answer = await read(at, '/state', z.looseObject({ role: z.string() }));
   const status = statusSchema.safeParse(answer).data;
   if (typeof answer === 'object' && status === undefined)
-    log('error', 'the dispatcher is too old', {
-      text: `${addressText(at)} runs an rserpool older than 0.8.0, whose status cannot be read; upgrade it to 0.8.0 or later`,
+    log('error', 'status of the dispatcher not understood', {
+      text: `${addressText(at)} sends its status in another format; run the same version of rserpool there and here`,
     });
   return status;
 }

@@ -33,8 +33,8 @@ export const statusSchema = z.object({
   partner: z.object({ state: z.enum([...roles, 'absent']), version: z.number().optional() }).optional(),
   /** Whether the standby, this one or the other, could take over without losing a call. */
   isStandbyReady: z.boolean(),
-  /** Whether a standby has all calls. A relay for RTSP copies only sessions over UDP. A dispatcher of 0.8.0 does not say. */
-  isReplicated: z.boolean().optional(),
+  /** Whether a standby has all calls. A relay for RTSP copies only sessions over UDP. */
+  isReplicated: z.boolean(),
   /** The `host:port` at which it serves. */
   address: z.string(),
   pool: z.string(),
@@ -58,8 +58,8 @@ export const statusSchema = z.object({
   }),
   dropped: counts,
   ended: counts,
-  /** Requests that have lost two servers, by method. A dispatcher of 0.8.0 does not count them. */
-  givenUp: counts.optional(),
+  /** Requests that have lost two servers, by method. */
+  givenUp: counts,
 });
 
 /** What a dispatcher does, for those who operate it. */

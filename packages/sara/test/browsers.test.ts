@@ -35,7 +35,7 @@ test.each([
   },
 );
 
-test('the copy of a WebSocket has the transport beneath it, as 0.8.0 expects', () => {
+test('the copy of a WebSocket has the transport beneath it, as the format demands', () => {
   const scene = new ConnectedScene(ports);
   scene.call({ from: browser }, scene.connect({ ...outside, transport: 'wss' }));
   const calls = scene.dispatcher.calls.live();

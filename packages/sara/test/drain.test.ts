@@ -8,7 +8,7 @@ const active: DispatcherStatus = {
   ...{ role: 'active', isStandbyReady: true, address: '10.0.0.100:5060', pool: 'Phones', load: 0 },
   servers: [{ ...at, elementId: 1, state: 'left', health: 'up', ringing: 1, talking: 2 }],
   ...{ streams: 0, registrations: 4, registrationsByServer: { '10.0.0.1:5060': 4 }, subscriptions: 0 },
-  ...{ abandonedCalls: 0, dropped: {}, ended: {} },
+  ...{ abandonedCalls: 0, dropped: {}, ended: {}, givenUp: {}, isReplicated: true },
   refused: { 'no-server': 0, 'servers-full': 0, overload: 0, 'no-port': 0 },
 };
 

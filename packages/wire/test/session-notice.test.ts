@@ -59,7 +59,6 @@ it.each<[SessionNotice, number, string]>([
     '00000100 00000009 00000005 4563686f31000000 000003e8',
   ],
   [{ type: 'closing-ack' }, 0x8053, ''],
-  [{ type: 'closing-ack', discardsUnread: true }, 0x8053, '00000001'],
 ])('encodes and decodes %o', (notice, code, hex) => {
   const cause = causeOfNotice(notice);
   expect([cause.code, hexText(cause.data)]).toEqual([code, hex.replaceAll(' ', '')]);

@@ -55,7 +55,7 @@ export function dispatcherMetrics(read: () => DispatcherStatus): MetricRegistry 
     () => byReason(read().dropped),
   );
   registry.add('counter', 'poison_requests_total', 'Requests that have lost two servers, by method', () =>
-    Object.entries(read().givenUp ?? {}).map(([method, count]) => [{ outcome: 'gave-up', method }, count]),
+    Object.entries(read().givenUp).map(([method, count]) => [{ outcome: 'gave-up', method }, count]),
   );
   return registry;
 }

@@ -6,8 +6,7 @@ import {
   elementMessage,
   formatVersion,
   maxKeepMs,
-  oldestFormatVersion,
-  outdatedText,
+  wrongVersionText,
 } from '../conversation.ts';
 import type { ElementMessage } from '../conversation.ts';
 import { onlyOwner, readOwnerKey } from '../owner-key.ts';
@@ -46,8 +45,6 @@ export class ElementSession {
   host: string;
   /** Whether it runs RSPLIB, as its greeting says. */
   isRsplib = false;
-  /** Its version of the job format, as its greeting says. Meaningless for RSPLIB. */
-  version = 0;
   /** For the next job. */
   challenge = '';
   ownerKey: Uint8Array | undefined;
@@ -192,9 +189,8 @@ export class ElementSession {
     const host = ourHost(message.info);
     this.host = host ?? message.info;
     this.isRsplib = host === undefined;
-    this.version = flags;
-    if (!this.isRsplib && flags < oldestFormatVersion)
-      return { refusal: outdatedText('it', Math.max(1, flags)) };
+    if (!this.isRsplib && flags < formatVersion)
+      return { refusal: wrongVersionText('it', Math.max(1, flags)) };
     if (message.type === 'ready') return 'ready';
     if (host === undefined) return 'busy';
     return message.reason === NotReadyReason.full ? 'claim' : 'more';
@@ -206,7 +202,7 @@ export class ElementSession {
     if (message.type === 'refused') return { refusal: message.reason };
     if (message.type !== 'ready') return 'gone';
     this.host = message.host;
-    if (message.version < oldestFormatVersion) return { refusal: outdatedText('it', message.version) };
+    if (message.version < formatVersion) return { refusal: wrongVersionText('it', message.version) };
     this.challenge = message.challenge;
     if (message.keyFile === undefined) return 'ready';
     // The element may have a temporary folder that only it sees, as with systemd's PrivateTmp.

@@ -330,7 +330,7 @@ export class JobHistory {
   }
 }
 
-/** That meaning made other jobs of some command lines, and the log cannot show those that have not run yet. */
+/** That meaning made other jobs of some command lines, and a stored log cannot show those that have not run yet. */
 function otherMeaning(jobLog: string): Error {
   return wrongInput(
     `--joblog: ${jobLog} was begun with --compatibility 0.1, which has been removed, and the same command line may now make other jobs. Finish the run with rserpool 0.8.0, or check the jobs with --dry-run and delete ${sentPathOf(jobLog)} to continue`,

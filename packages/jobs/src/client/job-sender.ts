@@ -1,15 +1,7 @@
 import { messageOf } from '@rserpool/runtime';
-import {
-  ConversationEnd,
-  formatVersion,
-  globstarFormatVersion,
-  isBelow,
-  machineSlotVariable,
-  noGlobstarText,
-} from '../conversation.ts';
+import { ConversationEnd, formatVersion, isBelow, machineSlotVariable } from '../conversation.ts';
 import type { JobRequest } from '../conversation.ts';
 import { hasCode } from '../errors.ts';
-import { hasGlobstar } from '../engine/globs.ts';
 import type { Job, JobLimits } from '../engine/job-queue.ts';
 import { ownerProof } from '../owner-key.ts';
 import type { JobSigner } from '../permit.ts';
@@ -115,12 +107,6 @@ export class JobSender {
     const refusal = here?.refusalOf(session);
     if (refusal !== undefined) return refused(refusal);
     if (this.#options.workdir !== undefined && session.isRsplib) return refused(session.lacks('--wd'));
-    if (
-      !session.isRsplib &&
-      session.version < globstarFormatVersion &&
-      job.patterns?.some(hasGlobstar) === true
-    )
-      return refused(noGlobstarText('it'));
     const planned = await this.#inputs.requestFor(job, slot, tell);
     planned.variables = { ...this.#options.variablesAt?.(session.host), ...planned.variables };
     const request = here?.adapt(planned, session) ?? planned;

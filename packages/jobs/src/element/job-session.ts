@@ -8,17 +8,13 @@ import {
   Conversation,
   ConversationEnd,
   formatVersion,
-  globstarFormatVersion,
   jobRequestSchema,
   maxKeepMs,
-  noGlobstarText,
-  oldestFormatVersion,
-  outdatedText,
+  wrongVersionText,
   parseText,
   userMessage,
 } from '../conversation.ts';
 import type { JobMessage, JobRequest, Received, UserMessage } from '../conversation.ts';
-import { hasGlobstar } from '../engine/globs.ts';
 import { settingDigests } from '../caller-settings.ts';
 import type { Claim, FairSlots } from '../engine/fair-slots.ts';
 import { greet } from '../rsplib/greeting.ts';
@@ -104,15 +100,7 @@ export class JobSession {
     }
     await greet(this.#conversation, 'claim', host);
     const first = await Promise.race([this.#peek(), sleep(claimWithinMs)]);
-    return first !== undefined || this.#rejectSilentUser();
-  }
-
-  /** A user of version 1 never claims, and listens to a refusal only after it has sent a job. Any other was just slow, and asks again. */
-  async #rejectSilentUser(): Promise<false> {
-    await this.#sendReady();
-    const received = await Promise.race([this.#peek(), sleep(claimWithinMs)]);
-    const version = received?.kind === 'control' ? received.message.version : formatVersion;
-    return version < oldestFormatVersion ? this.#refuseVersion(version) : this.#reject();
+    return first !== undefined || this.#reject(); // a user that was only slow asks again
   }
 
   async #answer(): Promise<boolean> {
@@ -124,7 +112,7 @@ export class JobSession {
     if (received.kind === 'rsplib') return this.#runPackage(received.message);
     if (received.kind !== 'control') throw new ConversationEnd(`expected a job, got ${received.kind}`);
     const { message } = received;
-    if (message.version < oldestFormatVersion) return this.#refuseVersion(message.version);
+    if (message.version < formatVersion) return this.#refuse(wrongVersionText('the client', message.version));
     return message.type === 'claim' ? this.#claimSlots(message) : this.#takeJob(message);
   }
 
@@ -154,8 +142,6 @@ export class JobSession {
     const request = parseText(jobRequestSchema, job.text);
     const admission = await access.admit(job, this.#challenge);
     if ('refusal' in admission) return this.#refuse(admission.refusal);
-    if (job.version < globstarFormatVersion && request.patterns?.some(hasGlobstar) === true)
-      return this.#refuse(noGlobstarText('the client'));
     if (!slots.holds(this.#claim)) return this.#reject();
     const obstacle = await this.#obstacleTo(request);
     if (obstacle !== undefined) return this.#refuse(obstacle);
@@ -185,9 +171,7 @@ export class JobSession {
   }
 
   async #obstacleTo(request: JobRequest): Promise<string | undefined> {
-    const { memoryBytes, workdir, replacesVariables, killsAtOnce } = request;
-    if (killsAtOnce === true)
-      return 'it no longer has --compatibility 0.1; remove that option, and finish job logs of 0.1 on machines of 0.8.0';
+    const { memoryBytes, workdir, replacesVariables } = request;
     if (memoryBytes !== undefined && !hasProcessTable) return 'it can limit memory only on Linux';
     if (workdir === undefined) return undefined;
     workdir.path = fromHome(workdir.path);
@@ -260,10 +244,6 @@ export class JobSession {
     this.#workshop.access.logRefusal(this.#session.peer, reason);
     await this.#conversation.sendControl({ type: 'refused', reason });
     return this.#reject();
-  }
-
-  #refuseVersion(version: number): Promise<false> {
-    return this.#refuse(outdatedText('the client', version));
   }
 
   #reject(): false {

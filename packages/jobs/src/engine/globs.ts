@@ -30,9 +30,6 @@ export function beforeWildcard(glob: string): string {
   return unescaped(glob.slice(0, first?.index));
 }
 
-/** Whether a pattern matches in folders of any depth. */
-export const hasGlobstar = ({ glob }: ReturnPattern): boolean => namesOf(glob).some(isGlobstar);
-
 export function segmentsOf(glob: string): readonly Segment[] {
   return namesOf(glob).map((text, index, all): Segment => {
     if (isGlobstar(text, index, all)) return { type: 'globstar' };

@@ -9,7 +9,6 @@ import type { TransportChoice } from './transport-choice.ts';
  */
 export type UnreachedPeers = 'servers' | 'registrars' | 'probed registrars';
 
-/** The step that keeps a process on the default transport of 0.8.0. */
 export const useSctpStep = "set RSERPOOL_TRANSPORT=sctp-udp, or the option 'transport'";
 
 const credentialAdvice = '; if the pool uses TLS, this process needs a credential';
@@ -24,7 +23,7 @@ export function adviceOnUnreached(
   if (unreached.length === 0 || choice.tcp === 'tls') return '';
   if (peers === 'probed registrars') return credentialAdvice;
   if (peers === 'registrars')
-    return `; if the registrar accepts only SCTP, as those of 0.8.0 do by default, or a firewall passes only UDP, ${useSctpStep}${credentialAdvice}`;
+    return `; if the registrar accepts only SCTP, or a firewall passes only UDP, ${useSctpStep}${credentialAdvice}`;
   const mayMeetFirewall = unreached.some(({ addresses }) => !addresses.every(isLoopback));
   return mayMeetFirewall
     ? '; nothing answers over TCP: if a firewall passes only UDP, open the port for TCP, or give the servers RSERPOOL_TRANSPORT=sctp-udp'

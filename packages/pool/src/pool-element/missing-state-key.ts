@@ -2,7 +2,7 @@ import type { SessionFailure } from '@rserpool/wire';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 
 const plainAdvice =
-  "If the pool has servers or tokens of 0.8.0 without keys, or servers of RSPLIB, set cookies: 'plain'; clients can then read and forge their state";
+  "If the pool has servers of RSPLIB, or stored tokens that are not encrypted, set cookies: 'plain'; clients can then read and forge their state";
 
 /** A server without a key was to save a state. No retry can help, so its client is told. */
 export class MissingStateKeyError extends RSerPoolError {

@@ -104,7 +104,7 @@ function aboutTransport({ data, state: { userTransport } }: Rejection): string {
   const tls = [ofPool, userTransport].some((each) => each?.protocol === 'tcp') ? ' (TLS counts as tcp)' : '';
   const step =
     userTransport.protocol === 'tcp'
-      ? `to join them, ${useSctpStep} (SCTP is the default of 0.8.0)`
+      ? `to join them, ${useSctpStep}`
       : "to join them, set RSERPOOL_TRANSPORT=tcp, or the option 'transport'";
   return `${problem}${tls}; ${step}, and give credentials to all servers or to none`;
 }

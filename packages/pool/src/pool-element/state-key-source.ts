@@ -11,8 +11,8 @@ import type { Keys } from './state-key-text.ts';
 export const makeKeyAdvice = "Make one with 'openssl rand -hex 32', and set RSERPOOL_KEY to it";
 
 /**
- * Which key encrypts if a server has both RSERPOOL_KEY and a credential. Each API keeps the choice of release 0.8.0, whose servers must
- * open the cookies.
+ * Which key encrypts if a server has both RSERPOOL_KEY and a credential. The two APIs differ, and neither can change: in a
+ * rolling upgrade, the servers that still run must open the new cookies.
  *
  * - `variable`: the credential's keys are not used.
  * - `credential`: the variable's keys only decrypt.

@@ -7,7 +7,7 @@ import { poolHandleBytes } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 
-/** Only a token with a source has version 2, so that 0.8.0 reads all others. */
+/** A token with a source has version 2, and all others have version 1. */
 const unboundVersion = 'c1';
 const boundVersion = 'c2';
 /** Stands for a missing position or cookie. An empty field would not do, since a plain cookie can be empty. */

@@ -4,8 +4,8 @@ import type { TransportOptions } from '../network/transport-choice.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 
 /**
- * Fails if peers with the same settings as this registrar would refuse its certificate. Peers that run 0.8.0 do not ask for one by
- * default, so the mistake would otherwise show only when the last of them is upgraded, and isolate all registrars at once.
+ * Fails if peers with the same settings as this registrar would refuse its certificate. The mistake would otherwise stay hidden
+ * while some peers ask for no certificate, and isolate all registrars at once when the last of them does.
  * @param client the TLS options with which the registrar connects to its peers
  * @throws RSerPoolError invalid-argument
  */

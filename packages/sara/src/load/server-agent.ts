@@ -131,6 +131,6 @@ export function remainingAt(
 }
 
 /** A standby knows too little while it is still copying, and always if it relays RTSP. */
-function knowsAllCalls({ role, isStandbyReady, isReplicated = true }: DispatcherStatus): boolean {
+function knowsAllCalls({ role, isStandbyReady, isReplicated }: DispatcherStatus): boolean {
   return role === 'active' || (isStandbyReady && isReplicated);
 }

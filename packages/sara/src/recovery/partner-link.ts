@@ -1,13 +1,11 @@
 import type { Association, AssociationHandler, Host, TransportPort } from '@rserpool/pool-engine';
 import type { MessageTransport } from '@rserpool/wire';
-import { heartbeats, partnerMessages, textOf } from './partner-messages.ts';
-import type { Heartbeat, PartnerMessage } from './partner-messages.ts';
+import { partnerMessages, textOf } from './partner-messages.ts';
+import type { PartnerMessage } from './partner-messages.ts';
 import type { Partnership } from './partnership.ts';
 
 const reconnectMs = 100;
 const noAnswer = 'it does not answer; check its host, the network and the firewall';
-const outdatedText =
-  'it runs an rserpool older than 0.8.0, so no calls are copied, and a takeover loses them; upgrade both dispatchers to 0.8.0 first';
 
 /**
  * The connections between two dispatchers: each opens one, so that both find the other soon after a start. Messages go over the latest one, on which a new list
@@ -24,8 +22,6 @@ export class PartnerLink {
   readonly #associations: Association[] = [];
   #abort: () => void = () => undefined;
   #isClosed = false;
-  /** Whether the last heartbeat on these connections lacked what the format requires. */
-  #isPartnerOutdated = false;
 
   /** @param partner where the other dispatcher listens */
   constructor(
@@ -104,33 +100,18 @@ export class PartnerLink {
     if (index < 0) return;
     const wasLatest = index === this.#associations.length - 1;
     this.#associations.splice(index, 1);
-    if (this.#associations.length === 0) {
-      this.#isPartnerOutdated = false;
-      this.#partnership.onPartnerGone();
-    } else if (wasLatest) this.#partnership.onConnected();
+    if (this.#associations.length === 0) this.#partnership.onPartnerGone();
+    else if (wasLatest) this.#partnership.onConnected();
   }
 
   #onMessage(data: Uint8Array, association: Association): void {
-    const json = jsonOf(data);
-    const { data: message, error } = partnerMessages.safeParse(json);
-    if (message?.type === 'alive') this.#isPartnerOutdated = false;
-    const outdated = message === undefined ? heartbeats.safeParse(json).data : undefined;
-    if (outdated !== undefined) this.#onOutdatedHeartbeat(outdated);
-    if (this.#isPartnerOutdated) return;
+    const { data: message, error } = partnerMessages.safeParse(jsonOf(data));
     if (message !== undefined) this.#partnership.onMessage(message);
     else {
       // No dispatcher sends what its partner's version lacks.
       this.#host.log('error', 'message of the other dispatcher not understood', { error });
       association.abort();
     }
-  }
-
-  /** The connection stays, because its end would make that dispatcher take over. */
-  #onOutdatedHeartbeat(heartbeat: Heartbeat): void {
-    if (!this.#isPartnerOutdated)
-      this.#host.log('error', 'the other dispatcher is too old', { text: outdatedText });
-    this.#isPartnerOutdated = true;
-    this.#partnership.onOutdatedHeartbeat(heartbeat);
   }
 }
 

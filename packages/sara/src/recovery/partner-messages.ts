@@ -98,19 +98,15 @@ const call: z.ZodType<Call> = z.object({
   endReason: z.enum(endReasons).exactOptional(),
 } satisfies Record<keyof Call, unknown>);
 
-/** What the heartbeat of every version has: enough to agree on who serves. The highest epoch is that of the latest takeover. */
-export const heartbeats = z.object({
-  type: z.literal('alive'),
-  id: z.number(),
-  role: z.enum(roles),
-  epoch: z.number(),
-});
-export type Heartbeat = z.infer<typeof heartbeats>;
-
 /** Fields that it does not know are ignored. */
 export const partnerMessages = z.discriminatedUnion('type', [
   // Sent all the time, and first on each connection.
-  heartbeats.extend({
+  z.object({
+    type: z.literal('alive'),
+    id: z.number(),
+    role: z.enum(roles),
+    // The highest epoch is that of the latest takeover.
+    epoch: z.number(),
     version: z.number().min(replicationVersion),
     // The list that it has last sent or got; 0 while it gets one.
     list: z.number(),
@@ -135,6 +131,7 @@ export const partnerMessages = z.discriminatedUnion('type', [
 
 /** What one dispatcher tells the other. */
 export type PartnerMessage = z.infer<typeof partnerMessages>;
+export type Heartbeat = Extract<PartnerMessage, { type: 'alive' }>;
 
 /** In the format, a WebSocket has the transport beneath it, and its own in `webSocket`. */
 export function textOf(message: PartnerMessage): string {

@@ -21,7 +21,7 @@ export interface PartnershipOptions {
 /** What one dispatcher knows of the other. */
 export interface PartnerStatus {
   readonly state: Role | 'absent';
-  /** Of the replication format that both speak; undefined if the partner is too old for it. */
+  /** Of the replication format that both speak; undefined until the partner has said. */
   readonly version?: number | undefined;
 }
 
@@ -339,18 +339,6 @@ export class Partnership {
     if (nowMs - this.#worseSinceMs >= worseMs) this.handOver('the other dispatcher reaches more servers');
   }
 
-  /** A partner that is too old gets no calls and no handover. The two still agree on who serves, since both would otherwise. */
-  onOutdatedHeartbeat(heartbeat: Heartbeat): void {
-    if (this.#isStopped) return;
-    this.#onHeard(heartbeat.role === 'active');
-    this.#hasAllCalls =
-      this.replication.isAgreed =
-      this.replication.isInStep =
-      this.isPartnerListening =
-        false;
-    this.#onHeartbeat(heartbeat, defaultTakeoverMs);
-  }
-
   onMessage(message: PartnerMessage): void {
     if (this.#isStopped) return;
     this.#onHeard(message.type === 'alive' && message.role === 'active');
@@ -359,7 +347,7 @@ export class Partnership {
     if (message.type === 'alive') {
       const wasAgreed = this.replication.isAgreed;
       this.isPartnerListening = message.isListening;
-      this.#onHeartbeat(message, message.takeoverMs);
+      this.#onHeartbeat(message);
       this.replication.onAlive(message);
       this.#hasAllCalls ||= this.replication.isInStep;
       if (!wasAgreed) this.#tellServers();
@@ -403,7 +391,7 @@ export class Partnership {
     this.#toldAtMs = this.#host.nowMs();
   }
 
-  #onHeartbeat({ id, role, epoch }: Heartbeat, takeoverMs: number): void {
+  #onHeartbeat({ id, role, epoch, takeoverMs }: Heartbeat): void {
     this.#partnerRole = role;
     // A dispatcher that wakes has to know whether the other one has taken over.
     const commonMs = Math.min(takeoverMs, this.#options.takeoverMs ?? defaultTakeoverMs);

@@ -102,7 +102,7 @@ export interface Call {
   readonly presence?: Presence;
   /** When the presence last became 'reconnecting', in milliseconds since 1970. */
   readonly missedAtMs?: number;
-  /** It should have audio, but no media has come for about a minute. A dispatcher of 0.8.0 ignores this, and would reject a new `presence`. */
+  /** It should have audio, but no media has come for about a minute. */
   readonly isSilent?: boolean;
   /** The Call-ID of the phone's REGISTER when the leg began. */
   readonly registerCallId?: string;

@@ -15,7 +15,7 @@ export type Handshaker = (stream: Duplex, onSecure: (socket: TLSSocket) => void)
 /** Called when a round begins. @returns what to call if the peer of this very connection passes it */
 type OnRound = () => (shown: TlsPeer) => void;
 
-/** A peer of 0.8.0 uses a label for each side only if this protocol is negotiated. */
+/** Every release offers this protocol, and TLS rejects a peer that offers only others. */
 const protocol = 'rserpool-handshake/2';
 export const innerOptions = { ALPNProtocols: [protocol], ALPNCallback: undefined };
 

@@ -34,7 +34,7 @@ export function peerWithCertificate(socket: TLSSocket): TlsPeer {
   if (own.valid_to === undefined) return { identity: undefined };
   const der = Buffer.from(own.raw ?? []); // Deno returns a plain Uint8Array
   const alternatives = alternativeNamesOf(der);
-  // All processes must agree on identities, and those of 0.8.0 skip the names that Node puts in quotes.
+  // All processes must agree on identities, so every release skips the names that Node puts in quotes.
   const plain = alternatives.map(({ text }) => text).filter((text) => !/[^ -~]|["',\\]/.test(text));
   return {
     identity: [own.subject?.CN, ...plain].map(asIdentity).find((name) => name !== undefined),

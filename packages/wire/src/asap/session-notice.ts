@@ -22,9 +22,9 @@ export interface SessionHello {
   readonly commits?: true;
   /** With `commits`: the user echoes a cookie after the Welcome. */
   readonly hasCookie?: true;
-  /** With `commits`: the user accepts a Commit of no messages, which confirms its cookie or replaces it by one with another key. A server of 0.8.0 sends none without it. */
+  /** With `commits`: the user accepts a Commit of no messages, which confirms its cookie or replaces it by one with another key. */
   readonly acceptsEmptyCommits?: true;
-  /** With `commits`: the user knows checkpoints, and gives a state in parts only to an element that knows them too. One of 0.8.0 does not. */
+  /** With `commits`: the user knows checkpoints and states in parts. An element of 1.0.0 sends neither without it. */
   readonly extendedStates?: true;
   /** With `commits`: the user accepts the notice Idle. */
   readonly idleNotices?: true;
@@ -39,13 +39,13 @@ export interface SessionWelcome {
   readonly commits?: true;
   /** With `commits`: the element also accepts earlier cookies of a session, and confirms each restored one with an empty Commit. */
   readonly resumable?: true;
-  /** With `commits`: the element restores states in parts. One of 0.8.0 would restore only the private part. */
+  /** With `commits`: the element restores states in parts. A user of 1.0.0 gives it none without this. */
   readonly extendedStates?: true;
   /** With `commits`: the element sends the notice Idle to a user that accepts it. */
   readonly idleNotices?: true;
-  /** The element reads the user's terms. One of 0.8.0 would abort a user that sends many. */
+  /** The element reads the user's terms. */
   readonly readsTerms?: true;
-  /** For how long the element has been running without a stall of its event loop. One of 0.8.0 does not say. */
+  /** For how long the element has been running without a stall of its event loop. */
   readonly steadyMs?: number;
 }
 
@@ -63,8 +63,6 @@ export interface SessionReceipt {
 /** The pool user answers a receipt with the status 'closing'. */
 interface ClosingAck {
   readonly type: 'closing-ack';
-  /** The user neither resends unread messages nor passes them to its application, so the element should keep them. */
-  readonly discardsUnread?: true;
 }
 
 export type SessionNotice = SessionHello | SessionWelcome | SessionReceipt | ClosingAck | AdmissionNotice;
@@ -80,7 +78,6 @@ const idleNoticesFlag = 64;
 const readsTermsFlag = 128;
 const steadyTimeFlag = 256;
 const maxSteadyMs = 0xffffffff;
-const discardsUnreadFlag = 1;
 const readCountBytes = 12;
 
 export function causeOfNotice(notice: SessionNotice): ErrorCause {
@@ -101,7 +98,7 @@ export function causeOfNotice(notice: SessionNotice): ErrorCause {
       writer.u32(streamId);
       writer.u64(BigInt(count));
     }
-  } else if (notice.discardsUnread === true) writer.u32(discardsUnreadFlag);
+  }
   return { code: causeCodes[notice.type], data: writer.finish() };
 }
 
@@ -157,10 +154,8 @@ function readNotice(code: number, reader: ByteReader): SessionNotice | undefined
     }
     case causeCodes.receipt:
       return readReceipt(reader);
-    case causeCodes['closing-ack']: {
-      const flags = reader.remaining >= 4 ? reader.u32() : 0;
-      return { type: 'closing-ack', ...((flags & discardsUnreadFlag) !== 0 && { discardsUnread: true }) };
-    }
+    case causeCodes['closing-ack']:
+      return { type: 'closing-ack' };
     default:
       return readAdmissionNotice(code, reader);
   }

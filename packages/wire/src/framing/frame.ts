@@ -86,7 +86,7 @@ export interface HelloFrame {
   readonly maxMessageBytes: number;
   /** After this time without a frame, the sender considers the peer dead; 0 if it does not check. */
   readonly heartbeatTimeoutMs: number;
-  /** The sender reads acknowledgements and heartbeats while its application has paused. A peer of 0.8.0 expects it. */
+  /** The sender reads acknowledgements and heartbeats while its application has paused. */
   readonly readsWhilePaused?: true;
   /** The sender understands HANDSHAKE. */
   readonly repeatsHandshake?: true;

@@ -17,6 +17,6 @@ export function mixedTransportsText(
   if (!protocols.includes('tcp') || !protocols.includes('sctp')) return undefined;
   return (
     `pool '${poolHandleText(pool.handle)}' uses ${pool.transportProtocol}, as its first server did, so servers that use ${protocol} are rejected; ` +
-    'give all its servers the same transport. In an upgrade from 0.8.0, whose default is SCTP, restart those that use tcp with RSERPOOL_TRANSPORT=sctp-udp'
+    'give all its servers the same transport, with RSERPOOL_TRANSPORT or --transport'
   );
 }

@@ -31,7 +31,6 @@ export const consequencesOf: Readonly<Record<LinkEnd, Consequences>> = {
   'state-refused': { reason: 'rejected', isReported: false },
   'state-misread': { reason: 'misbehaved', isReported: false },
   'not-resumable': { reason: 'rejected', isReported: false },
-  'no-parts': { reason: 'rejected', isReported: false },
   'no-commits': { reason: 'rejected', isReported: false },
   'hello-ignored': { reason: 'silent', isReported: false },
   'no-welcome': { reason: 'silent', failure: 'crash', isReported: false },
@@ -89,8 +88,6 @@ const greetingProblems: Readonly<Partial<Record<LinkEnd, string>>> = {
   'no-welcome': commitProblems.noWelcome,
   'hello-ignored': commitProblems.helloIgnored,
   'not-resumable': commitProblems.notResumable,
-  'no-parts':
-    "the session's state is in parts, which the last server cannot restore with 'commits', since it runs 0.8.0; upgrade that server",
   'state-refused': stateRefusedText,
   rejected:
     "the last server was full or draining; add servers, or raise their 'maxSessions' or their heap. The server's log says why",

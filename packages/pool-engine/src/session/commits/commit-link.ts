@@ -16,7 +16,6 @@ import type { DownReason } from '../../port/channel.ts';
 import type { Timer } from '../../port/host.ts';
 import { ControlChannel } from '../control-channel.ts';
 import { wasMisread } from '../cookies/misread-cookie.ts';
-import { decodeParted } from '../cookies/parted-cookie-format.ts';
 import type { ElementConnection, SessionElement } from '../search/element-connection.ts';
 import type { FailoverReason } from '../session-handler.ts';
 import {
@@ -58,8 +57,6 @@ export type LinkEnd =
   | 'state-misread'
   /** The session comes from a token, and the server does not resume such sessions. */
   | 'not-resumable'
-  /** The session's state is in parts, and the server would restore only one of them. */
-  | 'no-parts'
   | 'commit-timeout'
   /** The client has withdrawn a request after its timeout. */
   | 'request-timeout';
@@ -76,7 +73,7 @@ export interface LinkStart {
 
 export interface CommitLinkOwner {
   /** The server has shown that it is alive, and is about to get the cookie. */
-  onWelcome(welcome: SessionWelcome): void;
+  onWelcome(): void;
   /** The server has agreed to commits, and was sent the cookie, so it can get messages. */
   onAgreed(): void;
   onCommit(commit: Commit): void;
@@ -290,8 +287,7 @@ export class CommitLink implements AssociationHandler {
 
   #onWelcome(welcome: SessionWelcome): void {
     const { host, poolHandle } = this.#options;
-    const { hello, cookie, isResuming } = this.#start;
-    const hasParts = cookie !== undefined && decodeParted(cookie) !== undefined;
+    const { hello, isResuming } = this.#start;
     this.#timer.cancel();
     this.#terms.onWelcome(welcome);
     if (!isWantedElement(hello, welcome)) {
@@ -299,9 +295,8 @@ export class CommitLink implements AssociationHandler {
       this.leave('wrong-pool');
     } else if (welcome.commits !== true) this.leave('no-commits');
     else if (isResuming && welcome.resumable !== true) this.leave('not-resumable');
-    else if (hasParts && welcome.extendedStates !== true) this.leave('no-parts');
     else {
-      this.#owner.onWelcome(welcome);
+      this.#owner.onWelcome();
       this.#echoCookie();
     }
   }

@@ -1,4 +1,3 @@
-import type { SessionWelcome } from '@rserpool/wire';
 import type { Host } from '../../port/host.ts';
 import { streamProgressMs } from '../losses/loss-review.ts';
 import { recoveryMs } from '../losses/server-losses.ts';
@@ -27,10 +26,6 @@ type Activity =
 interface Visit {
   readonly element: SessionElement;
   readonly beganAtMs: number;
-  /** False for a server of 0.8.0. Only messages and exceptions count there, since a job cannot be told from an idle session. */
-  readonly reportsIdle: boolean;
-  /** Whether the server can prove that it has survived a broken connection. One of 0.8.0 cannot. */
-  readonly reportsSteadyTime: boolean;
   activity: Activity;
   wasIdle: boolean;
   hasCommitted: boolean;
@@ -79,13 +74,11 @@ export class CommitLosses {
   }
 
   /** A server has answered the Hello, and was sent the state if there is one. */
-  onVisit(element: SessionElement, welcome: SessionWelcome, hasState: boolean): void {
+  onVisit(element: SessionElement, hasState: boolean): void {
     this.#suspectCount = Math.min(this.#suspectCount, this.#log.length); // requests may have been withdrawn
     this.#visit = {
       element,
       beganAtMs: this.#host.nowMs(),
-      reportsIdle: welcome.idleNotices === true,
-      reportsSteadyTime: welcome.steadyMs !== undefined,
       activity: hasState ? 'busy' : 'new',
       wasIdle: false,
       hasCommitted: false,
@@ -98,13 +91,11 @@ export class CommitLosses {
     const visit = this.#visit;
     if (visit === undefined) return;
     this.onProgress();
-    const leftCount = Math.max(0, this.#suspectCount - count);
     const isInBacklog = this.#log.length > 0 && visit.progress === 'lasting';
-    const isDoneAtOldServer = leftCount === 0 && !visit.reportsIdle;
-    visit.hasMovedOn ||= this.#suspectCount === 0 || isInBacklog || isDoneAtOldServer;
+    visit.hasMovedOn ||= this.#suspectCount === 0 || isInBacklog;
     visit.hasCommitted = true;
     visit.activity = 'busy';
-    this.#suspectCount = leftCount;
+    this.#suspectCount = Math.max(0, this.#suspectCount - count);
     this.#committedCount += count;
     this.#quarantine.onAnswered();
   }
@@ -153,7 +144,7 @@ export class CommitLosses {
     const hasJob = this.#host.nowMs() - this.#backgroundJobAtMs < recoveryMs;
     const mayBeIdle = !hasJob && !end.awaitsReply && end.failure !== 'exception';
     const isIdle = mayBeIdle && (visit.activity === 'idle' || visit.activity === 'new');
-    const hasWork = sentCount > 0 || end.failure === 'exception' || (visit.reportsIdle && !isIdle);
+    const hasWork = sentCount > 0 || end.failure === 'exception' || !isIdle;
     const hasRested = mayBeIdle && visit.wasIdle && visit.activity !== 'sending';
     if (hasRested || (visit.hasMovedOn && !hasJob)) this.#quarantine.startAgain();
     else if (this.#suspectCount === 0) this.#noteService(visit, end);
@@ -162,12 +153,11 @@ export class CommitLosses {
     // A minute of service excuses a job or a stream, but not the message that has just arrived.
     if (sentCount > 0 && this.#quarantine.lossCount === 0) this.#quarantine.startAgain();
     const { element, beganAtMs: givenAtMs } = visit;
-    const isDoubtful = end.hasBroken && visit.reportsSteadyTime;
     this.#quarantine.onLoss({
       elementId: element.elementId,
       kind: end.failure,
       work: this.#workText,
-      doubt: isDoubtful ? { element, givenAtMs, hasProgressed: this.#hasProgressed(visit) } : undefined,
+      doubt: end.hasBroken ? { element, givenAtMs, hasProgressed: this.#hasProgressed(visit) } : undefined,
     });
     // All commits arrive before the report of an exception, so any further commit is progress.
     this.#suspectCount = end.failure === 'exception' ? 0 : sentCount;

@@ -326,7 +326,7 @@ export class CommitSessionEngine {
     } as const;
     const start = { hello, cookie, isResuming: this.#isResuming, isPoolKnown: this.#isPoolKnown };
     const link: CommitLink = new CommitLink(connection, start, this.#options, {
-      onWelcome: (welcome) => this.#losses.onVisit(connection.element, welcome, cookie !== undefined),
+      onWelcome: () => this.#losses.onVisit(connection.element, cookie !== undefined),
       onIdle: () => this.#losses.onIdle(),
       onAgreed: () => this.#onAgreed(link),
       onCommit: (commit) => this.#onCommit(link, commit),

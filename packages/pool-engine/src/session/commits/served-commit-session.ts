@@ -91,8 +91,6 @@ export class ServedCommitSession implements AssociationHandler {
   #clientCookie: Uint8Array | undefined;
   /** The latest checkpoint, while the connection is congested. It is sent before whatever follows it. */
   #heldCheckpoint: Uint8Array | undefined;
-  #clientHello: SessionHello | undefined;
-  #clientHasCookie = false;
   #hasGreeted = false;
   #isCongested = false;
 
@@ -162,7 +160,7 @@ export class ServedCommitSession implements AssociationHandler {
 
   /**
    * Commits the oldest `count` uncommitted messages, at least one. It sends all parts or none.
-   * @throws TransportError for an invalid reply, or for parts that the seal or the client does not support
+   * @throws TransportError for an invalid reply, or for parts that the seal does not support
    */
   commit(count: number, { state, reply }: CommitParts): SendCookieResult {
     if (reply !== undefined) checkCommitMessage(reply, sessionDefaults.maxMessageBytes);
@@ -182,7 +180,7 @@ export class ServedCommitSession implements AssociationHandler {
   /**
    * Gives the client a newer state, without committing a message. The state must include only committed messages. While the connection is
    * congested, a checkpoint replaces the previous one, so a caller that never waits cannot fill the memory.
-   * @throws TransportError before the session has begun, and if the seal or the client does not support the state
+   * @throws TransportError before the session has begun, and if the seal does not support the state
    */
   checkpoint(state: Uint8Array | StateParts): SendCookieResult {
     if (this.#state === 'greeting' || this.#state === 'restoring')
@@ -190,8 +188,6 @@ export class ServedCommitSession implements AssociationHandler {
         'invalid-argument',
         "saveState: the client's state has not arrived yet; save a state only after 'serve' has been called for the session",
       );
-    if (!this.#clientHasCookie)
-      this.#requireExtendedStates('a checkpoint before the first commit with a state');
     const cookie = this.#sealed(state);
     if (cookie === undefined) return 'too-large';
     if (this.hasEnded) return 'ended';
@@ -245,7 +241,6 @@ export class ServedCommitSession implements AssociationHandler {
 
   /** Delivers the commits so far, and makes the client end the session instead of trying another server. */
   failForGood(failure: SessionFailure): void {
-    // A client of 0.8.0 reads only the first cause, so it gives up after `maxDeliveryAttempts`.
     const { causes } = receipt('failed');
     this.#end('rejected', { type: 'error', causes: [...causes, causeOfFailure(failure)] });
   }
@@ -326,7 +321,6 @@ export class ServedCommitSession implements AssociationHandler {
   }
 
   #onHello(hello: SessionHello): void {
-    this.#clientHello = hello;
     if (hello.idleNotices === true)
       this.#idleNotices = new IdleNotices(this.#options.host, {
         isIdle: () => this.#state === 'open' && this.#handler.isIdle?.() === true,
@@ -349,7 +343,7 @@ export class ServedCommitSession implements AssociationHandler {
 
   #rejectPlainClient(): void {
     const text =
-      "a client was rejected, because this server has 'commits: true'; remove 'commits: false' from its openSession (in 0.8.0, pass 'commits: true'), or serve that client from another pool";
+      "a client was rejected, because this server has 'commits: true'; remove 'commits: false' from its openSession, or serve that client from another pool";
     this.#options.host.log('warn', 'client without commits', { text, peer: this.#association.remote });
     this.reject();
   }
@@ -396,15 +390,8 @@ export class ServedCommitSession implements AssociationHandler {
   /** @returns undefined if the state is too large */
   #sealed(state: Uint8Array | StateParts): Uint8Array | undefined {
     if (ArrayBuffer.isView(state)) return this.#cookies.whole(state);
-    this.#requireExtendedStates('a state in parts');
     // Each cookie is whole, so that it can be sealed again with another key.
     return this.#cookies.parts(state, false);
-  }
-
-  #requireExtendedStates(what: string): void {
-    if (this.hasEnded || this.#clientHello?.extendedStates === true) return;
-    const text = `session state: this session's client runs 0.8.0, which does not support ${what} with 'commits'; upgrade the clients first`;
-    throw new TransportError('invalid-argument', text);
   }
 
   #releaseCheckpoint(): void {
@@ -423,7 +410,6 @@ export class ServedCommitSession implements AssociationHandler {
   }
 
   #keepCookie(cookie: Uint8Array): void {
-    this.#clientHasCookie = true;
     if (this.#options.seal.current !== undefined) this.#clientCookie = cookie;
   }
 

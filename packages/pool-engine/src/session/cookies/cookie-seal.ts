@@ -80,7 +80,7 @@ export interface CookieSeal {
   /** The result is larger than {@link maxCookieBytes} if the state is too large. */
   seal(state: Uint8Array, poolHandle: PoolHandle, order: CookieOrder): Uint8Array;
   open(cookie: Uint8Array, poolHandle: PoolHandle): OpenedCookie;
-  /** As `seal`, but 12 bytes smaller and slower. Release 0.8.0 cannot open it, so it is only for a state that does not fit otherwise. */
+  /** As `seal`, but 12 bytes smaller and slower. It is only for a state that does not fit otherwise. */
   sealCompact?(state: Uint8Array, poolHandle: PoolHandle, order: CookieOrder): Uint8Array;
   /**
    * As `seal`, for what has changed since another cookie. The user joins both. Undefined if changes cannot be sealed.

@@ -21,7 +21,7 @@ const keyAdvice =
 
 const adviceOn: Readonly<Record<StateRefusal, string>> = {
   malformed:
-    "it is not encrypted, so it comes from RSPLIB, from a server with cookies: 'plain', or from one of 0.8.0 without keys; set cookies: 'plain' at all servers to keep such states, or convert stored tokens with sealToken",
+    "it is not encrypted, so it comes from RSPLIB or from a server with cookies: 'plain'; set cookies: 'plain' at all servers to keep such states, or convert stored tokens with sealToken",
   'unknown-version': 'a newer release has sealed it, so upgrade this server',
   'unknown-key': `${keyAdvice}; a server with cookies: 'plain' has none`,
   forged: keyAdvice,

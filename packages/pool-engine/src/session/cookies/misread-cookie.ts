@@ -1,7 +1,7 @@
 import { sealedHeaderOf } from './sealed-header.ts';
 
 export const misreadCookieText =
-  "a server without keys, of RSPLIB or of release 0.8.0, has taken the session's encrypted cookie for the state itself, and has worked with a wrong state; set cookies: 'plain' at all servers of the pool until that one is replaced";
+  "a server without keys, such as RSPLIB's, has taken the session's encrypted cookie for the state itself, and has worked with a wrong state; set cookies: 'plain' at all servers of the pool until that one is replaced";
 
 /**
  * Whether an element has taken a sealed cookie for a plain state, as the first new state that it saves shows. An element with the key

@@ -5,7 +5,7 @@ import type { SessionEngineOptions } from '../session-options.ts';
 const refusedStateSearchMs = 15_000;
 
 export const stateRefusedText =
-  "a server has refused the session's state. It may need a state key that the server lacks, be a plain cookie of 0.8.0, which needs cookies: 'plain', or be older than 'maxAgeMs'. That server's log has the reason ('state cookie refused')";
+  "a server has refused the session's state. It may need a state key that the server lacks, be a plain cookie, which needs cookies: 'plain', or be older than 'maxAgeMs'. That server's log has the reason ('state cookie refused')";
 
 type Options = Required<Pick<SessionEngineOptions, 'host' | 'deadlineMs' | 'connectTimeoutMs'>>;
 

@@ -29,7 +29,7 @@ const gathering = new WeakMap<ElementSelector, Map<string, ServerProbe>>();
 
 /**
  * Asks a server that seems lost since when it has been running, over a connection that ends with the Welcome.
- * @param onAnswer not called if the server does not answer, or is of 0.8.0
+ * @param onAnswer not called if the server does not answer, or does not say, as RSPLIB's
  */
 export function probeServer(options: ProbeOptions, element: SessionElement, onAnswer: Listener): Timer {
   const probes = gathering.get(options.selector) ?? new Map<string, ServerProbe>();

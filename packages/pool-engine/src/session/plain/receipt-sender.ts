@@ -11,19 +11,13 @@ type Application = Pick<
 
 type FinalStatus = 'closed' | 'failed';
 
-/** What becomes of the messages that wait for the application. */
-type Queue =
-  | { readonly name: 'readable' }
-  /** A client of 0.8.0 has said that it would discard them, so the application keeps them, even after the final receipt. */
-  | { readonly name: 'kept' }
-  | { readonly name: 'returned'; readonly count: number };
-
 /** Tells a user which of its messages were processed, and keeps its state and the application's queue in step with that. */
 export class ReceiptSender {
   readonly #user: UserLink;
   readonly #application: () => Application;
   readonly #progress = new MessageProgress();
-  #queue: Queue = { name: 'readable' };
+  /** How many waiting messages were taken back from the application; undefined while it can read them. */
+  #returnedCount: number | undefined;
   /** Set after the last receipt: whether the user's state may lack messages that no other element will process. */
   #needsLaterState = false;
 
@@ -69,14 +63,10 @@ export class ReceiptSender {
     return true;
   }
 
-  setKeepsQueue(keeps: boolean): void {
-    if (this.#queue.name !== 'returned') this.#queue = { name: keeps ? 'kept' : 'readable' };
-  }
-
-  /** Takes the queue from the application, unless the user would discard it or does not learn of it. */
+  /** Takes the queue from the application, unless the user does not learn of it. */
   returnQueue(): void {
-    if (!this.#user.wantsReceipts || this.#queue.name !== 'readable') return;
-    this.#queue = { name: 'returned', count: this.#queuedCount };
+    if (!this.#user.wantsReceipts || this.#returnedCount !== undefined) return;
+    this.#returnedCount = this.#queuedCount;
     this.#application().onUnreadReturned?.();
   }
 
@@ -106,7 +96,7 @@ export class ReceiptSender {
 
   /** The number of messages that the application has not taken. */
   get #queuedCount(): number {
-    if (this.#queue.name === 'returned') return this.#queue.count;
+    if (this.#returnedCount !== undefined) return this.#returnedCount;
     return this.#user.wantsReceipts ? (this.#application().unreadCount?.() ?? 0) : 0;
   }
 
@@ -126,7 +116,7 @@ export class ReceiptSender {
 
   #leavesUnsavedMessages(status: FinalStatus): boolean {
     const progress = this.#progress;
-    if (progress.hasUnsavedMessage || (this.#queue.name === 'kept' && this.#queuedCount > 0)) return true;
+    if (progress.hasUnsavedMessage) return true;
     return this.#hasCurrentMessage && !progress.isResumable && !this.#returnsCurrentMessage(status);
   }
 

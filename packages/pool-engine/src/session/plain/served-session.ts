@@ -305,7 +305,7 @@ export class ServedSession implements AssociationHandler {
     } else this.abort();
   }
 
-  /** As `fail`, but tells the user why, so that it tries no other element. Users of 0.8.0 and RSPLIB do not learn that, and fail over. */
+  /** As `fail`, but tells the user why, so that it tries no other element. Users of RSPLIB do not learn that, and fail over. */
   failForGood(failure: SessionFailure): void {
     const canTell = this.#ended ? this.awaitsOutcome : this.#user.getsNotices;
     if (canTell) {
@@ -418,10 +418,7 @@ export class ServedSession implements AssociationHandler {
       this.#options.host.log('info', 'user reports an error', { causes: message.causes });
     else if (notice.type === 'hello' && !this.#ended) this.#onHello(notice);
     else if (notice.type === 'terms' && this.#options.readsTerms === true) this.#handler.onTerms?.(notice);
-    else if (notice.type === 'closing-ack' && this.awaitsOutcome) {
-      this.#receipts.setKeepsQueue(notice.discardsUnread === true);
-      this.#onCloseAcknowledged();
-    }
+    else if (notice.type === 'closing-ack' && this.awaitsOutcome) this.#onCloseAcknowledged();
   }
 
   #onHello(hello: SessionHello): void {

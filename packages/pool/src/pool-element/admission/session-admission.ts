@@ -26,7 +26,7 @@ const durationSpread = 1.25;
 
 type Terms = Pick<SessionTerms, 'kind' | 'timeoutMs'>;
 
-/** For other streams, and for clients that state no terms, such as those of 0.8.0 and RSPLIB. */
+/** For other streams, and for clients that state no terms, such as RSPLIB's. */
 const noTerms: Terms = { kind: 'message', timeoutMs: Infinity };
 
 /** An unread message. They form a list, oldest first. */
