@@ -3,7 +3,7 @@ import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import type * as WorkerThreads from 'node:worker_threads';
 
 export const mebibyte = 1_048_576;
-/** The largest young generation that V8 chooses by itself, as in Node 24. */
+/** The largest young generation that V8 chooses by itself. */
 export const maxYoungGenerationBytes = 192 * mebibyte;
 const denoYoungGenerationBytes = 96 * mebibyte;
 /** V8's young generation consists of two semi-spaces and an equally large space for large objects. */
@@ -43,7 +43,7 @@ export function measureMemory({ oldGenerationBytes }: HeapSize): {
   return { level: oldBytes < heapShares.critical * oldGenerationBytes ? 'tight' : 'critical', bufferBytes };
 }
 
-/** Mostly garbage, and from Node 24 on up to 64 MiB. Bun and older releases of Deno do not report spaces. */
+/** Mostly garbage, and up to 64 MiB. Bun and older releases of Deno do not report spaces. */
 function youngBytes(): number {
   if ((process.versions['bun'] ?? process.versions['deno']) !== undefined) return 0;
   return getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')?.space_used_size ?? 0;

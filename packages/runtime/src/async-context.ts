@@ -6,8 +6,8 @@ const resourceType = 'RSERPOOL';
  * An immutable snapshot of all `AsyncLocalStorage` stores.
  *
  * Engines share their sockets, timers and queues between users, so they run in the context of whatever woke them last. Every callback from
- * an engine into application code must therefore restore the snapshot that belongs to it. `AsyncLocalStorage.snapshot()` would cost about
- * 25 times as much on Node 20, and is not immutable there.
+ * an engine into application code must therefore restore the snapshot that belongs to it. `AsyncLocalStorage.snapshot()` is slower in
+ * Node, and is not immutable under `--no-async-context-frame`.
  * @internal
  */
 export class AsyncContext {
@@ -20,7 +20,10 @@ export class AsyncContext {
     return new AsyncContext();
   }
 
-  /** Runs `work` in a copy of this context. Before Node 24, `enterWith` would otherwise change the snapshot for all later runs. */
+  /**
+   * Runs `work` in a copy of this context. Under `--no-async-context-frame`, `enterWith` writes to the current resource, so without the
+   * copy, one user's store would reach all later runs.
+   */
   run<Result>(work: () => Result): Result {
     return this.#resource.runInAsyncScope(newResource).runInAsyncScope(work);
   }

@@ -67,7 +67,10 @@ function offsetsOf(paths: readonly string[], patterns: readonly ReturnPattern[],
   const find = (text: string, after: string): readonly number[] => {
     if (!text.startsWith('/')) return [];
     // Quotes can begin and end anywhere: `{.}.out` is `'/my data/a'.out`.
-    const spelling = text.replace(/./gsu, (each, at: number) => (at === 0 ? '' : `['"]*`) + literal(each));
+    const spelling = text.replace(
+      /./gsu,
+      (each, at: number) => (at === 0 ? '' : `['"]*`) + RegExp.escape(each),
+    );
     return [...command.matchAll(new RegExp(beforePath + spelling + after, 'gu'))].map(({ index }) => index);
   };
   const offsets = [
@@ -78,8 +81,6 @@ function offsetsOf(paths: readonly string[], patterns: readonly ReturnPattern[],
   ];
   return [...new Set(offsets)].sort((a, b) => a - b);
 }
-
-const literal = (character: string): string => character.replace(/[\\^$.*+?()[\]{}|]/, '\\$&');
 
 const moved = <Entry extends { readonly path: string }>(entries: readonly Entry[], move: Move): Entry[] =>
   entries.map((entry) => ({ ...entry, path: move(entry.path) }));

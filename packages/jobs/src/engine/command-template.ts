@@ -46,9 +46,7 @@ export function placeholdersIn(
   { replace = '{}' }: FillOptions = {},
 ): readonly Placeholder[] {
   const pattern =
-    replace === '{}'
-      ? placeholders
-      : new RegExp(`${replace.replace(/\W/g, '\\$&')}|${besideReplace.source}`, 'g');
+    replace === '{}' ? placeholders : new RegExp(`${RegExp.escape(replace)}|${besideReplace.source}`, 'g');
   return Array.from(template.matchAll(pattern), ({ 0: text, 1: key = '', 2: change = '', index }) => ({
     text,
     index,

@@ -46,8 +46,6 @@ export function watchPool(
 
 async function* changesOf(user: PoolUser, pool: string, signal: AbortSignal): Watch {
   let pause = new AbortController();
-  // Not `AbortSignal.any` for each pause: on Node 20, each call leaves an entry in the long-lived signal.
-  onAbort(signal, () => pause.abort());
   user.on('event', ({ type }) => {
     if (type === 'pool-changed' || type === 'home-found') pause.abort();
   });
@@ -64,7 +62,9 @@ async function* changesOf(user: PoolUser, pool: string, signal: AbortSignal): Wa
       known = members === undefined ? known : now;
       const isUnknown = view?.every(({ standing }) => standing === 'unconfirmed') === true;
       const waitMs = isUnknown ? askIntervalMs.unknown : askIntervalMs.known;
-      await sleep(waitMs, undefined, { signal: pause.signal }).catch(() => undefined); // a change ends the pause
+      await sleep(waitMs, undefined, { signal: AbortSignal.any([signal, pause.signal]) }).catch(
+        () => undefined,
+      ); // a change ends the pause
     }
   } finally {
     await user.close();

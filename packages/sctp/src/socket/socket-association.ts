@@ -23,8 +23,6 @@ import type { ErrorCause } from '../causes/error-cause.ts';
 import type { ProtocolParameters } from '../port/protocol-parameters.ts';
 import type { SctpHost } from '../port/sctp-host.ts';
 import { SctpError } from '../sctp-error.ts';
-import { deferred } from './deferred.ts';
-import type { Deferred } from './deferred.ts';
 import { SocketMessage } from './socket-message.ts';
 import type { SendOptions } from './socket-message.ts';
 
@@ -101,10 +99,10 @@ export class SocketAssociation
   readonly #events = new EventDispatcher<SocketAssociationEvents>(this, (thrown, name) =>
     this.#listenerFailed(thrown, name),
   );
-  readonly #up = deferred();
-  readonly #down = deferred<AssociationEnd>();
+  readonly #up = Promise.withResolvers<void>();
+  readonly #down = Promise.withResolvers<AssociationEnd>();
   /** Set while the send buffer is full. */
-  #room: Deferred | undefined;
+  #room: PromiseWithResolvers<void> | undefined;
   /** The association as the application knows it, which lags behind the protocol while messages are unread. */
   #phase: 'open' | 'closing' | 'peer-shutdown' | 'ended' = 'open';
   /** What was sent between the peer's shutdown and the end. */
@@ -206,7 +204,7 @@ export class SocketAssociation
       const message = copyMessage(data, options);
       const hasRoom = this.#association.send(message); // unless it is established, this only validates
       if (!isEstablished) return this.#sendLate(message);
-      return hasRoom ? room : (this.#room ??= deferred()).promise;
+      return hasRoom ? room : (this.#room ??= Promise.withResolvers()).promise;
     } catch (error) {
       if (error instanceof SctpError) return Promise.reject(error);
       throw error;

@@ -13,7 +13,7 @@ export function nginxFormat(directive: string, columns: readonly string[]): LogF
   const parts = plain.trim().split(/\$(\{\w+\}|\w+)/);
   const names = parts.filter((_, index) => index % 2 === 1).map((name) => name.replace(/[{}]/g, ''));
   const pieces = parts.map((part, at) =>
-    at % 2 === 0 ? part.replace(/\W/g, '\\$&') : `(${patternOf(names[at >> 1] ?? '', parts[at + 1]?.[0])})`,
+    at % 2 === 0 ? RegExp.escape(part) : `(${patternOf(names[at >> 1] ?? '', parts[at + 1]?.[0])})`,
   );
   // Only the prefixes of syslog and of containers are skipped: with any other, the fields of a wrong format would slip.
   const line = new RegExp(`^(?:[^"]{1,200}?(?:\\S:| \\|| stdout F) +)??${pieces.join('')}$`);
@@ -34,5 +34,5 @@ function patternOf(name: string, next = ' '): string {
   const one = name.endsWith('_time') ? `(?:\\d+\\.\\d{3}|${noDuration}|-)?` : '[^\\s,]*?';
   if (/^upstream_(addr|status|\w+_(time|length)|bytes_\w+)$/.test(name)) return `${one}(?:(?:, | : )${one})*`;
   const mayHaveNext = next !== '"' && /^request$|uri$|_(user|user_agent|referer|forwarded_for)$/.test(name);
-  return mayHaveNext ? '.*?' : `(?:\\\\.|[^\\\\${next.replace(/\W/, '\\$&')}])*`;
+  return mayHaveNext ? '.*?' : `(?:\\\\.|[^\\\\${RegExp.escape(next)}])*`;
 }

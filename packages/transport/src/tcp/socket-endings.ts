@@ -9,7 +9,7 @@ export const httpRefusal =
 
 /**
  * Resets the connection to a dead or blocked peer, so that the kernel does not try to deliver its buffer. This is impossible with TLS, and
- * also while the socket is shutting down: libuv refuses to reset it (EINVAL), and Node.js 20 then never closes it.
+ * also while the socket is shutting down: libuv refuses to reset it (EINVAL), and Node then never closes it.
  */
 export function reset(socket: Socket): void {
   const isShuttingDown = socket.writableEnded && socket.writableLength === 0;
