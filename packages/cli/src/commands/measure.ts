@@ -65,20 +65,18 @@ export const measureCommand = defineCommand({
   },
 });
 
-function printTable(rows: readonly TableRow[], output: Output): void {
+export function printTable(rows: readonly TableRow[], output: Output): void {
   const cell = ({ leastUsedMs, leastUsedDpfMs, gain }: Times): string =>
     `${seconds(leastUsedMs)}  ${seconds(leastUsedDpfMs)}  ${percent(gain).padStart(4)} %`;
   const columns = 'LU    DPF   GAIN';
   output.line('Mean handling time in seconds, with least-used (LU) and least-used-dpf (DPF)\n');
-  output.table(
-    ['\nPHASE', `PAPER\n${columns}`, `SIMULATED\n${columns}`, `MEASURED\n${columns}`],
-    rows.map(({ phase, paper, simulated, measured }) => [
-      phase,
-      `${cell(paper)} `,
-      `${cell(simulated)} `,
-      `${cell(measured)} ± ${percent(measured.gainHalfWidth)}`,
-    ]),
-  );
+  const cells = rows.map(({ phase, paper, simulated, measured }) => [
+    phase,
+    `${cell(paper)} `,
+    `${cell(simulated)} `,
+    `${cell(measured)} ± ${percent(measured.gainHalfWidth)}`,
+  ]);
+  output.table(['', 'PAPER', 'SIMULATED', 'MEASURED'], [['PHASE', columns, columns, columns], ...cells]);
   const latenessMs = Math.max(...rows.map(({ measured }) => measured.latenessMs));
   output.line(`\n${rows[0]?.measured.requests} requests for each policy and phase; ± is the 95 % interval.`);
   output.line(`In the worst phase, packets were ${latenessMs.toFixed(1)} ms late on average.`);
