@@ -90,7 +90,6 @@ test.each([
   ['tls-psk-file', ['registrar']],
   ['cookie-keys', ['serve', 'echo']],
   ['token-file', gateway],
-  ['sticky-key-file', ['proxy', 'web', '--listen', '127.0.0.1:0', '--mode', 'http', '--sticky', 'insert']],
 ])('a file of --%s in another encoding is named, and not quoted', async (name, command) => {
   const windows1252 = fileWith(Buffer.from(`scope: Köln-${password}`, 'latin1'));
   await expectRejected(

@@ -42,6 +42,7 @@ export { clientChecks, networkChecks } from './options/client-options.ts';
 export { describeText, describeType, looksSecret } from './options/describe-value.ts';
 export { elementVariables, withClientEnvironment, withEnvironment } from './options/environment.ts';
 export { checkLabels, serverLabels } from './options/labels.ts';
+export { readFileAs, textOfFile } from './security/text-file.ts';
 export { badReportsAdvice, keepLostAdvice, rejectRemovedVariable } from './options/removed-options.ts';
 export {
   emptyGuardText,

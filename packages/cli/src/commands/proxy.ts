@@ -9,8 +9,9 @@ import { startHttpProxy, startTcpProxy, startUdpProxy, StickyStateFile } from '@
 import { gatewaySettings, parseListen, runGateway } from '../gateway-service.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { superviseWorkers, workerRole } from '../reloading.ts';
-import { readOptionFile, wrongOption } from '../settings/option-file.ts';
+import { wrongOption } from '../settings/option-file.ts';
 import { choice, duration, flag, parsed, text, texts, withDefault } from '../settings/setting.ts';
+import { readStickySecret } from '../settings/sticky-secret.ts';
 
 /** `rserpool proxy`: the proxy pool user, for clients that know nothing of RSerPool. */
 export const proxyCommand = defineCommand({
@@ -165,7 +166,5 @@ function withSecret(
       '--sticky',
       "insert needs --sticky-key-file, so that users keep their server when a proxy is replaced. Create the file once, as with 'openssl rand -hex 32 > sticky.key', and give it to all proxies of the pool",
     );
-  const secret = readOptionFile('--sticky-key-file', path).trim();
-  if (secret.length < 16) throw wrongOption('--sticky-key-file', 'expected at least 16 characters');
-  return { ...sticky, secret };
+  return { ...sticky, secret: readStickySecret(path) };
 }

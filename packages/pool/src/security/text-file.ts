@@ -22,9 +22,13 @@ const minSecretLength = 16;
 const textsOfPipes = new Map<string, string>();
 
 /** Reads a text file that an option names. All its line ends become LF. @internal */
-export const readTextFile: ReadFile = (option, path, decoding = {}) => {
+export const readTextFile: ReadFile = (option, path, decoding) =>
+  readFileAs(option, path, (bytes) => textOfFile(bytes, path, decoding));
+
+/** Reads a file that an option names, with a decoder of the caller's. @throws RSerPoolError invalid-argument */
+export function readFileAs(option: string, path: string, decode: (bytes: Uint8Array) => string): string {
   try {
-    const text = textsOfPipes.get(path) ?? textOfFile(readFileSync(path), path, decoding);
+    const text = textsOfPipes.get(path) ?? decode(readFileSync(path));
     if (!statSync(path).isFile()) textsOfPipes.set(path, text);
     return text;
   } catch (cause) {
@@ -37,7 +41,7 @@ export const readTextFile: ReadFile = (option, path, decoding = {}) => {
       `expected a readable file, got a value that may be a secret (${code}). Pass a path, not the content`,
     );
   }
-};
+}
 
 /** Users often pass a key or a token itself where the path of its file belongs. */
 export function looksLikePath(text: string): boolean {
