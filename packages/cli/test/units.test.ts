@@ -6,7 +6,7 @@ import { afterAll, afterEach, expect, test, vi } from 'vitest';
 import { ExitCode } from '../src/exit-code.ts';
 import { buildProgram } from '../src/program/program.ts';
 import { blockBytes, runSettings } from '../src/run/run-settings.ts';
-import { byteCount, duration, type Setting, wholeSeconds } from '../src/settings/setting.ts';
+import { byteCount, duration, type Setting, timerDuration, wholeSeconds } from '../src/settings/setting.ts';
 import { settingValues } from '../src/settings/read-settings.ts';
 import { runHere } from './run-here.ts';
 
@@ -59,11 +59,62 @@ test('a bare number in a file that is too small is explained', async () => {
   expect((await runHere(['top', '--config', file])).stderr).toContain("got '2', which means milliseconds");
 });
 
+const timer = timerDuration('<time>', '', { minMs: 0 });
+const timerLimit = "24.8d, the limit of Node's timers";
+
+test.each([
+  'call Shop list --timeout',
+  'dashboard --interval',
+  'demo --interval',
+  'ping --interval',
+  'ping --wait',
+  'proxy Web --connect-timeout',
+  'proxy Web --drain',
+  'proxy Web --leave-limit',
+  'register Web tcp:127.0.0.1:1 --load-interval',
+  'registrar --status-interval',
+  'run --delay',
+  'run --sshdelay',
+  'serve echo --leave-when-idle',
+  'status --for',
+  'status --refresh',
+  'top --interval',
+])('%s rejects a time that no timer can hold', async (line) => {
+  const words = line.split(' ');
+  const { code, stderr } = await runHere([...words, '30d']);
+  expect(code).toBe(ExitCode.usage);
+  expect(stderr).toContain(`${words.at(-1)}: expected at most ${timerLimit}, got '30d'`);
+});
+
+test('a variable has the same limit', async () => {
+  vi.stubEnv('RSERPOOL_LEAVE_LIMIT', '30d');
+  expect((await runHere(['proxy', 'Web'])).stderr).toContain('RSERPOOL_LEAVE_LIMIT: expected at most 24.8d');
+});
+
+test('the longest timer is accepted, and other times have no limit', () => {
+  expect(flagValue(timer, '2147483647ms')).toBe(2_147_483_647);
+  expect(() => flagValue(timer, '2147483648ms')).toThrow(timerLimit);
+  expect(flagValue(time, '30d')).toBe(2_592_000_000);
+});
+
+test('a file opens with a longer time, which is cut with a warning', async () => {
+  const given = { options: {}, environment: {}, file: { timer: 3e9, time: 3e9 }, warnings: [] };
+  expect(settingValues(given, { timer, time })).toEqual({ timer: 2_147_483_647, time: 3e9 });
+  const file = join(folder, 'long.yaml');
+  writeFileSync(file, 'leave-limit: 30d\ntimeout: 30d\ndrain: 30d\n');
+  const { stderr } = await runHere(['proxy', 'Web', '--drain', '2s', '--config', file]);
+  expect(stderr.match(/[\w-]+: 30d is cut to .*? timers/g)).toEqual([
+    `leave-limit: 30d is cut to ${timerLimit}`,
+  ]);
+  expect(stderr).toContain('--listen');
+});
+
 test.each([
   ['delay', '0.5', 500],
   ['timeout', '30', { first: 30_000, largest: 30_000 }],
   ['timeout', '1d3h', { first: 97_200_000, largest: 97_200_000 }],
   ['time', '10m..2h', { first: 600_000, largest: 7_200_000 }],
+  ['time', '30d', { first: 2_592_000_000, largest: 2_592_000_000 }],
   ['time', '5 min', { first: 300_000, largest: 300_000 }],
   ['memory', '2g..16G', { first: 2 * 2 ** 30, largest: 16 * 2 ** 30 }],
   ['maxOutput', '2GB', 2e9],

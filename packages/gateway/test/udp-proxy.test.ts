@@ -1,5 +1,6 @@
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { lacks, missingIcmpErrors } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
@@ -66,6 +67,14 @@ test('flows are limited, and an idle one makes room', async () => {
   await until(() =>
     expect(options.metrics.registry.metrics()).toMatch(/open_connections 0.*reason="limit"} 1/s),
   );
+});
+
+test("a timeout above the limit of Node's timers keeps the flow", async () => {
+  const { pool, options } = await poolOf([await named('a')], {}, 'udp');
+  const port = await portOf(startUdpProxy(pool, { ...options, timeoutMs: 2 ** 31 }));
+  await ask(await bound(), port, 'x');
+  await sleep(20); // an overflowed timer fires after 1 ms
+  expect(options.metrics.registry.metrics()).toContain('open_connections 1');
 });
 
 test('a pool of another protocol is named as the cause', async () => {

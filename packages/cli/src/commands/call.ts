@@ -2,7 +2,7 @@ import { callByName, clientOf, itemsOf, sessionOf } from '@rserpool/rpc/internal
 import { CallError } from '@rserpool/rpc';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
-import { duration, withDefault } from '../settings/setting.ts';
+import { timerDuration, withDefault } from '../settings/setting.ts';
 import { clientOptions, clientSettings } from '../settings/shared-settings.ts';
 import { clientPolicySettings, loadPolicies } from '../settings/policy-settings.ts';
 
@@ -17,7 +17,9 @@ export const callCommand = defineCommand({
   ],
   settings: {
     timeout: withDefault(
-      duration('<time>', 'how long to wait for the result, or for the first item of a stream', { minMs: 1 }),
+      timerDuration('<time>', 'how long to wait for the result, or for the first item of a stream', {
+        minMs: 1,
+      }),
       10_000,
     ),
     ...clientSettings,

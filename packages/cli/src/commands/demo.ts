@@ -18,7 +18,7 @@ import { printDemoResult } from '../output/print-demo-result.ts';
 import { RemindingOutput } from '../output/reminding-output.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { wrongOption } from '../settings/option-file.ts';
-import { choice, duration, flag, inGroup, parsed, withDefault } from '../settings/setting.ts';
+import { choice, duration, flag, inGroup, parsed, timerDuration, withDefault } from '../settings/setting.ts';
 
 const storyMs = 18_000;
 const anywhere = { host: '0.0.0.0', port: 0 };
@@ -43,7 +43,10 @@ export const demoCommand = defineCommand({
       minMs: 5_000,
       defaultText: '18s; with --invite until somebody does',
     }),
-    interval: withDefault(duration('<time>', 'time between two requests of a client', { minMs: 1 }), 100),
+    interval: withDefault(
+      timerDuration('<time>', 'time between two requests of a client', { minMs: 1 }),
+      100,
+    ),
     transport: choice('<transport>', 'transport to use (default: auto)', transportNames),
     tls: flag('use TLS with a new key, and encrypt state cookies'),
     json: flag('print one JSON object for each line, and the result last'),

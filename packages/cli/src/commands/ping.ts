@@ -7,7 +7,7 @@ import { ExitCode, exitCodeOf } from '../exit-code.ts';
 import type { Output } from '../output/output.ts';
 import { type CommandContext, defineCommand } from '../program/define-command.ts';
 import { deadlineSetting, patience } from '../settings/deadline-setting.ts';
-import { byteCount, duration, flag, integer, text, withDefault } from '../settings/setting.ts';
+import { byteCount, duration, flag, integer, text, timerDuration, withDefault } from '../settings/setting.ts';
 import {
   clientOptions,
   clientSettings,
@@ -28,14 +28,17 @@ export const pingCommand = defineCommand({
     ...statusReportSettings,
     pool: withDefault(text('<handle>', 'pool handle'), pingPongPool),
     count: integer('<n>', 'number of pings (default: until Ctrl-C)', { min: 1 }),
-    interval: withDefault(duration('<time>', 'time between two pings', { minMs: 1 }), 500),
+    interval: withDefault(timerDuration('<time>', 'time between two pings', { minMs: 1 }), 500),
     size: withDefault(byteCount('payload of each ping', { min: 0, max: 60_000 }), 0),
     silence: withDefault(
       duration('<time>', 'switch to another server after this long without a reply', { minMs: 1 }),
       2000,
     ),
     deadline: deadlineSetting,
-    wait: withDefault(duration('<time>', 'how long to wait for outstanding replies', { minMs: 0 }), 10_000),
+    wait: withDefault(
+      timerDuration('<time>', 'how long to wait for outstanding replies', { minMs: 0 }),
+      10_000,
+    ),
     json: flag('print JSON: one object for each reply and failover, and a summary'),
     untilStdinEnds,
   },

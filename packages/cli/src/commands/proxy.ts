@@ -10,7 +10,16 @@ import { gatewaySettings, parseListen, runGateway } from '../gateway-service.ts'
 import { defineCommand } from '../program/define-command.ts';
 import { superviseWorkers, workerRole } from '../reloading.ts';
 import { wrongOption } from '../settings/option-file.ts';
-import { choice, duration, flag, parsed, text, texts, withDefault } from '../settings/setting.ts';
+import {
+  choice,
+  duration,
+  flag,
+  parsed,
+  text,
+  texts,
+  timerDuration,
+  withDefault,
+} from '../settings/setting.ts';
 import { readStickySecret } from '../settings/sticky-secret.ts';
 
 /** `rserpool proxy`: the proxy pool user, for clients that know nothing of RSerPool. */
@@ -40,7 +49,7 @@ export const proxyCommand = defineCommand({
     stickyKeyFile: text('<file>', 'the secret that --sticky insert needs, the same at all proxies of a pool'),
     reloadable: flag('on SIGHUP, start anew with the installed release and --config, and refuse no client'),
     connectTimeout: withDefault(
-      duration('<time>', 'try the next server after this time', { minMs: 1 }),
+      timerDuration('<time>', 'try the next server after this time', { minMs: 1 }),
       followDefaults.connectTimeoutMs,
     ),
     timeout: withDefault(
@@ -55,7 +64,7 @@ export const proxyCommand = defineCommand({
       minMs: 0,
     }),
     drain: withDefault(
-      duration(
+      timerDuration(
         '<seconds>',
         'reset connections this long after their server has left the pool, if another one serves or it was drained',
         { minMs: 0 },

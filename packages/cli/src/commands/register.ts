@@ -17,7 +17,16 @@ import { membershipPrinter } from '../output/membership.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { wrongOption } from '../settings/option-file.ts';
 import { customPolicyOf, customPolicySettings } from '../settings/register-policy.ts';
-import { choice, duration, flag, integer, parsed, text, withDefault } from '../settings/setting.ts';
+import {
+  choice,
+  duration,
+  flag,
+  integer,
+  parsed,
+  text,
+  timerDuration,
+  withDefault,
+} from '../settings/setting.ts';
 import {
   addressNotes,
   elementOptions,
@@ -75,7 +84,10 @@ export const registerCommand = defineCommand({
       '<command>',
       'report the load that a shell command prints: 0.25, 25% or 5/20. If the command fails or takes 5s, the load is 100%',
     ),
-    loadInterval: withDefault(duration('<time>', 'time between two load reports', { minMs: 100 }), 1_000),
+    loadInterval: withDefault(
+      timerDuration('<time>', 'time between two load reports', { minMs: 100 }),
+      1_000,
+    ),
     policy: parsed(
       '<policy>',
       'how clients choose among the servers of the pool (default: round-robin; with a load, randomized-least-used, since least-used sends all clients to one server between two reports)',

@@ -26,6 +26,7 @@ import {
   integer,
   parsed,
   text,
+  timerDuration,
   withDefault,
 } from '../settings/setting.ts';
 import { wrongOption } from '../settings/option-file.ts';
@@ -67,7 +68,7 @@ const settings = {
   ),
   ...scriptingSettings,
   ...calcAppSettings,
-  leaveWhenIdle: duration('<seconds>', 'stop when there was no session for this time', {
+  leaveWhenIdle: timerDuration('<seconds>', 'stop when there was no session for this time', {
     minMs: 1,
     defaultText: 'never',
   }),

@@ -4,7 +4,7 @@ import { componentStatusPort, type ComponentStatusReport } from '@rserpool/wire'
 import { CommandError, ExitCode } from '../exit-code.ts';
 import type { Output } from '../output/output.ts';
 import { defineCommand } from '../program/define-command.ts';
-import { duration, flag, parsed, withDefault } from '../settings/setting.ts';
+import { flag, parsed, timerDuration, withDefault } from '../settings/setting.ts';
 
 const defaultAddress = { host: '127.0.0.1', port: componentStatusPort };
 const onlyHereText = 'only this machine can report; for other machines too, use --listen 0.0.0.0';
@@ -21,8 +21,11 @@ export const statusCommand = defineCommand({
       ),
       defaultAddress,
     ),
-    refresh: withDefault(duration('<time>', 'time between two updates of the table', { minMs: 100 }), 1000),
-    for: duration('<seconds>', 'exit after this time; fails if no report arrived', { minMs: 0 }),
+    refresh: withDefault(
+      timerDuration('<time>', 'time between two updates of the table', { minMs: 100 }),
+      1000,
+    ),
+    for: timerDuration('<seconds>', 'exit after this time; fails if no report arrived', { minMs: 0 }),
     once: flag('exit after the first report'),
     json: flag('print one JSON object for each report'),
   },

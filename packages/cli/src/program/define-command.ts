@@ -6,7 +6,7 @@ import { logLevels, stderrLog } from '../log.ts';
 import { lossyStream } from '../output/lossy-stream.ts';
 import { type Output, streamOutput } from '../output/output.ts';
 import { handleServiceSignals } from '../service-signals.ts';
-import { addSettings, entriesWithoutUnit, givenSettings, settingValues } from '../settings/read-settings.ts';
+import { addSettings, givenSettings, settingValues, timeWarnings } from '../settings/read-settings.ts';
 import { choice, type SettingTable, type SettingValues, withDefault } from '../settings/setting.ts';
 import { checkVariableNames, hasIgnoredRegistrarVariable, ignoredRegistrarText } from './variable-notices.ts';
 
@@ -107,8 +107,8 @@ export function defineCommand<const Table extends SettingTable>(spec: CommandSpe
       try {
         const values = settingValues(given, spec.settings);
         for (const text of given.warnings) context.log('warn', 'entry ignored', { text });
-        for (const text of entriesWithoutUnit(given, spec.settings))
-          context.log('warn', 'time without a unit', { text });
+        for (const { event, text } of timeWarnings(given, spec.settings))
+          context.log('warn', event, { text });
         finish(await spec.run(context, values, operands));
         await context.output.flushed(interruption.signal);
       } catch (error) {

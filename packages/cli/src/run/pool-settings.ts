@@ -6,7 +6,6 @@ import { hasOnlyPrivateMachines, readLogins, type RunJobsOptions } from '@rserpo
 import { wrongOption } from '../settings/option-file.ts';
 import { optionTexts } from '../settings/read-settings.ts';
 import {
-  duration,
   flag,
   inGroup,
   integer,
@@ -14,6 +13,7 @@ import {
   type SettingValues,
   text,
   texts,
+  timerDuration,
 } from '../settings/setting.ts';
 import { clientOptions, clientSettings, elementSettings } from '../settings/shared-settings.ts';
 import { isUnderNohup } from './nohup.ts';
@@ -46,7 +46,7 @@ export const poolSettings = {
       '<path>',
       'where the hosts have Node.js (default: the first that is new enough in their PATH, nvm or conda; a host without any gets this one, in ~/.cache/rserpool or else in its temporary folder)',
     ),
-    sshdelay: duration('<seconds>', 'least time between two logins', { minMs: 0 }),
+    sshdelay: timerDuration('<seconds>', 'least time between two logins', { minMs: 0 }),
   }),
   ...inGroup('Slurm', {
     slurm: integer(

@@ -12,6 +12,7 @@ import {
   type SettingValues,
   text,
   texts,
+  timerDuration,
   withDefault,
 } from '../settings/setting.ts';
 import { statusReportSettings } from '../settings/shared-settings.ts';
@@ -156,7 +157,7 @@ const limitSettings = inGroup('Limits', {
     ),
   ),
   cpus: integer('<n>', 'slots that a job takes (default: 1)', { min: 1 }),
-  delay: duration('<seconds>', 'least time between the starts of two jobs', { minMs: 0 }),
+  delay: timerDuration('<seconds>', 'least time between the starts of two jobs', { minMs: 0 }),
   retries: withDefault(
     integer(
       '<n>',

@@ -7,6 +7,7 @@ import {
   severalValues,
   variableName,
 } from '@rserpool/pool/internal';
+import { maxTimerMs } from '@rserpool/runtime';
 import { isBareNumber } from '@rserpool/runtime/quantities';
 import { type Command, Option } from 'commander';
 import * as z from 'zod';
@@ -18,6 +19,8 @@ import { addRetiredFlags, rejectRetiredVariables, withoutRetiredEntries } from '
 
 /** The settings that hold a secret, or the path of one. */
 const secretSettings = /(token|tls-key|keys|credential|(token|key|psk)-file)$/;
+
+const longestTimerText = "24.8d, the limit of Node's timers";
 
 /** Adds `--config` and one option for each setting. */
 export function addSettings(command: Command, table: SettingTable): void {
@@ -79,7 +82,8 @@ export function settingValues<Table extends SettingTable>(
   const values = Object.entries(table).map(([name, setting]) => {
     const found = givenTexts(given, name, setting);
     if (found !== undefined) return [name, fromTexts(found.source, setting, found.texts)];
-    return [name, Object.hasOwn(given.file, name) ? given.file[name] : setting.initial];
+    if (!Object.hasOwn(given.file, name)) return [name, setting.initial];
+    return [name, exceedsTimer(setting, given.file[name]) ? maxTimerMs : given.file[name]];
   });
   return Object.fromEntries(values) as SettingValues<Table>; // each value was parsed with the schema of its setting
 }
@@ -103,15 +107,26 @@ function givenTexts(
   return { source: variableName(written), texts };
 }
 
-/** One warning for each entry of the configuration file that is in effect, and would need a unit on the command line. */
-export function entriesWithoutUnit(given: GivenSettings, table: SettingTable): readonly string[] {
+/** One warning for each time in the configuration file that is in effect, and would be an error on the command line. */
+export function timeWarnings(
+  given: GivenSettings,
+  table: SettingTable,
+): readonly { readonly event: string; readonly text: string }[] {
   const { written } = given;
   if (written === undefined) return [];
   return Object.entries(table).flatMap(([name, setting]) => {
-    const text = String(valueAt(written.content, [writtenName(name)]));
-    if (!lacksUnit(setting, text) || givenTexts(given, name, setting) !== undefined) return [];
-    return `${written.path}: ${writtenName(name)}: ${text.trim()} means milliseconds. ${unitAdvice(text)}`;
+    if (givenTexts(given, name, setting) !== undefined) return [];
+    const time = String(valueAt(written.content, [writtenName(name)]));
+    const entry = `${written.path}: ${writtenName(name)}: ${time.trim()}`;
+    if (exceedsTimer(setting, given.file[name]))
+      return { event: 'time too long', text: `${entry} is cut to ${longestTimerText}.` };
+    if (!lacksUnit(setting, time)) return [];
+    return { event: 'time without a unit', text: `${entry} means milliseconds. ${unitAdvice(time)}` };
   });
+}
+
+function exceedsTimer(setting: Setting<unknown>, value: unknown): boolean {
+  return setting.isTimer === true && typeof value === 'number' && value > maxTimerMs;
 }
 
 function lacksUnit(setting: Setting<unknown>, text: string): boolean {
@@ -178,6 +193,8 @@ function fromTexts(source: string, setting: Setting<unknown>, given: readonly st
   if (typeof value === 'string' && lacksUnit(setting, value))
     throw wrongOption(source, `a time needs a unit. ${unitAdvice(value)}`);
   const result = setting.schema.safeParse(value);
+  if (exceedsTimer(setting, result.data))
+    throw wrongOption(source, `expected at most ${longestTimerText}, got '${String(value)}'`);
   if (result.success) return result.data;
   const problems = result.error.issues.map((issue) => {
     const path = [source, ...issue.path.map(String)].join(' ');

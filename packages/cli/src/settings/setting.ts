@@ -34,6 +34,8 @@ export interface Setting<Value, Initial = Value> {
   readonly ignoresEnvironment?: boolean;
   /** A time for which a bare number other than 0 is an error, except in a configuration file, where it is milliseconds. */
   readonly needsUnit?: boolean;
+  /** A time above Node's longest timer is an error, except in a configuration file, where it is cut to that. */
+  readonly isTimer?: boolean;
 }
 
 export type SettingTable = Readonly<Record<string, Setting<unknown>>>;
@@ -152,6 +154,11 @@ export function duration(
   const needsUnit = argument === '<time>';
   const read = (text: string): number => parseDuration(text, needsUnit ? 'ms' : 's', minMs);
   return { ...parsed(argument, description, read, durationText), needsUnit, defaultText };
+}
+
+/** A {@link duration} that is passed to one of Node's timers, which would fire at once for a time above 24.8 days. */
+export function timerDuration(...parameters: Parameters<typeof duration>): Setting<number, undefined> {
+  return { ...duration(...parameters), isTimer: true };
 }
 
 /** @returns milliseconds @throws Error */

@@ -13,7 +13,6 @@ import { componentStatusPort } from '@rserpool/wire';
 import {
   byteCount,
   choice,
-  duration,
   flag,
   inGroup,
   namesOf,
@@ -22,6 +21,7 @@ import {
   type SettingValues,
   text,
   texts,
+  timerDuration,
   withDefault,
 } from './setting.ts';
 import { tlsOptions, type TlsRole, tlsSettings } from './tls-settings.ts';
@@ -215,7 +215,10 @@ export const statusReportSettings = inGroup('Monitoring', {
     'send status reports to `rserpool status` there (default port: 2960)',
     (text) => parseHostAndPort(text, { host: '127.0.0.1', port: componentStatusPort }),
   ),
-  statusInterval: withDefault(duration('<time>', 'time between two status reports', { minMs: 100 }), 1_000),
+  statusInterval: withDefault(
+    timerDuration('<time>', 'time between two status reports', { minMs: 100 }),
+    1_000,
+  ),
 });
 
 export const untilStdinEnds = flag(
@@ -224,7 +227,7 @@ export const untilStdinEnds = flag(
 
 /** Settings of commands that run until they are stopped. */
 export const serviceSettings = {
-  leaveLimit: withDefault(duration('<seconds>', 'graceful shutdown timeout', { minMs: 0 }), 10_000),
+  leaveLimit: withDefault(timerDuration('<seconds>', 'graceful shutdown timeout', { minMs: 0 }), 10_000),
   untilStdinEnds,
 };
 

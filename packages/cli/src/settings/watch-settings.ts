@@ -1,7 +1,7 @@
 import type { WatchOptions } from '@rserpool/operations';
 import { parseHostAndPort } from '@rserpool/pool/internal';
 import { componentStatusPort } from '@rserpool/wire';
-import { duration, parsed, type SettingValues, withDefault } from './setting.ts';
+import { duration, parsed, type SettingValues, timerDuration, withDefault } from './setting.ts';
 import { associationOptions, associationSettings } from './shared-settings.ts';
 
 /** The operand of commands that watch a network. */
@@ -18,7 +18,7 @@ export const watchSettings = {
     (address) => parseHostAndPort(address, { host: '127.0.0.1', port: componentStatusPort }),
   ),
   interval: withDefault(
-    duration('<time>', 'time between two looks at each registrar', { minMs: 100 }),
+    timerDuration('<time>', 'time between two looks at each registrar', { minMs: 100 }),
     2_000,
   ),
   timeout: withDefault(duration('<time>', 'how long to wait for each answer', { minMs: 1 }), 5_000),

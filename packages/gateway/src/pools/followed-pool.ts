@@ -4,7 +4,7 @@ import type { PolicyDefinition, PoolMember } from '@rserpool/pool-engine';
 import { ErrorCode, NodeHost, PoolUser, RSerPoolError, silent } from '@rserpool/pool';
 import type { Log, PoolUserEvent, PoolUserOptions } from '@rserpool/pool';
 import { defaultProxyDrainMs, guardedLog, policiesCheck } from '@rserpool/pool/internal';
-import { AsyncContext, messageOf, onAbort } from '@rserpool/runtime';
+import { AsyncContext, maxTimerMs, messageOf, onAbort } from '@rserpool/runtime';
 import type { Labels } from '@rserpool/wire';
 import { type Balance, Balancer, type Failure } from '../engines/balancer.ts';
 import { LostServers } from '../engines/lost-servers.ts';
@@ -52,8 +52,6 @@ const deniedIntervalMs = 5_000;
 const maxTimeouts = 5;
 /** A client that gives up sooner says nothing about its server. */
 const minPatienceMs = 500;
-/** Node's timers fire at once beyond this. */
-export const maxTimerMs = 2 ** 31 - 1;
 
 /** A subscription to one pool, and connections to its servers. Clients wait for a registrar only if it alone has the policy. */
 export class FollowedPool {

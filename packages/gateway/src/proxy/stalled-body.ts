@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { maxTimerMs } from '../pools/followed-pool.ts';
+import { maxTimerMs } from '@rserpool/runtime';
 import { sendQueueOf } from './send-queue.ts';
 
 /** How long a body may stand still, as in nginx. */

@@ -1,7 +1,7 @@
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIPv6 } from 'node:net';
-import { messageOf } from '@rserpool/runtime';
+import { maxTimerMs, messageOf } from '@rserpool/runtime';
 import { addressOf, type HostAndPort, type Server } from '../engines/server.ts';
 import { refused } from '../listener.ts';
 import type { Listener, ListenOptions } from '../listener.ts';
@@ -80,7 +80,7 @@ class Flow {
     const host = plainHost(client.host);
     this.#visit = new Visit(options, pool, 'udp', addressOf({ host, port: client.port }));
     this.#stickyKey = stickyKeyOf(options.sticky, host);
-    this.#idle = setTimeout(() => this.close('ok'), options.timeoutMs);
+    this.#idle = setTimeout(() => this.close('ok'), Math.min(options.timeoutMs, maxTimerMs));
     this.#connect(1);
   }
 

@@ -1,4 +1,4 @@
-import { sleep } from '@rserpool/runtime';
+import { maxTimerMs, sleep } from '@rserpool/runtime';
 import { RSerPoolError } from '../rserpool-error.ts';
 import { healthCheckDefaults as defaults } from './health-check.ts';
 import type { PoolElementOptions } from './pool-element-options.ts';
@@ -19,7 +19,7 @@ export async function watchForHealthyServers(
   const user = userOfEquals(options, { items: Infinity, staleCacheMs: 0 });
   // Servers that share a database become slow within one check of each other. A handover in that time would only repeat their work.
   const { healthCheckTimeoutMs = defaults.timeoutMs, healthCheckIntervalMs = defaults.intervalMs } = options;
-  const lookIntervalMs = healthCheckTimeoutMs + healthCheckIntervalMs;
+  const lookIntervalMs = Math.min(healthCheckTimeoutMs + healthCheckIntervalMs, maxTimerMs);
   let hadHealthy = false;
   try {
     while (await sleep(lookIntervalMs, true, { signal }).catch(() => false)) {
