@@ -68,13 +68,10 @@ test.each([undefined, 'Web', { pools: ['Web'] }, { pools: { 'http://web': 'Web' 
 test.each([
   ['PoolAgent', (options: PoolAgentOptions) => new PoolAgent(options)],
   ['poolConnector', poolConnector],
-])('%s rejects the removed switch with its upgrade step', async (_, start) => {
+])('%s rejects an unknown option', async (_, start) => {
   const options = { ...(await poolOf([])).client, pools };
-  const withSwitch = { ...options, compatibility: '0.2' };
-  expect(() => start(withSwitch)).toThrow('compatibility: removed in 1.0. Remove it');
-  vi.stubEnv('RSERPOOL_COMPATIBILITY', '0.2');
-  onTestFinished(() => void vi.unstubAllEnvs());
-  expect(() => start(options)).toThrow('RSERPOOL_COMPATIBILITY: removed in 1.0. Remove it');
+  const withUnknown = { ...options, keepLostMs: 60_000 };
+  expect(() => start(withUnknown)).toThrow("there is no option 'keepLostMs'");
 });
 
 test.each([

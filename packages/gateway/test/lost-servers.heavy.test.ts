@@ -3,7 +3,6 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
-import { PoolAgent, poolConnector } from '../src/agent.ts';
 import type { Server, TestResult } from '../src/engines/server.ts';
 import { connectionTest } from '../src/pools/connection-test.ts';
 import { mySqlGreeting } from './mysql.ts';
@@ -50,10 +49,4 @@ test('once MySQL has greeted, it gets no test, and an open connection counts as 
   hasConnection = true;
   expect(await resultAt(port)).toBe('open');
   await until(() => expect(connections).toBe(made));
-});
-
-test('the agents say to remove keepLostMs', () => {
-  const options = { pools: { 'web.pool': 'Web' }, keepLostMs: 60_000 };
-  expect(() => new PoolAgent(options)).toThrow('keepLostMs: removed in 1.0. Remove it');
-  expect(() => poolConnector(options)).toThrow('keepLostMs: removed in 1.0. Remove it');
 });

@@ -43,7 +43,6 @@ export { describeText, describeType, looksSecret } from './options/describe-valu
 export { elementVariables, withClientEnvironment, withEnvironment } from './options/environment.ts';
 export { checkLabels, serverLabels } from './options/labels.ts';
 export { readFileAs, textOfFile } from './security/text-file.ts';
-export { badReportsAdvice, keepLostAdvice, rejectRemovedVariable } from './options/removed-options.ts';
 export {
   emptyGuardText,
   isEmptyGuard,

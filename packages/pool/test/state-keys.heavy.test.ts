@@ -47,7 +47,6 @@ describe('a state is encrypted', () => {
     ['RSERPOOL_KEY', {}],
     ['key', { key }],
     ['cookies', { cookies: keysOf(1) }],
-    ['cookies with encrypt: true', { cookies: { ...keysOf(1), encrypt: true } }],
     ['a function for cookies', { cookies: () => keysOf(1) }],
   ])('with %s', async (_, options) => {
     vi.stubEnv('RSERPOOL_KEY', otherKey);
@@ -157,8 +156,8 @@ test.each<[ElementOptions, string]>([
   [{ key, cookies: keysOf(1) }, 'remove one of the two'],
   [{ key: 'secret' }, 'expected 64 hexadecimal digits'],
   [{ key: `${key},none` }, "'none' is only for RPC"],
-  [{ cookies: { ...keysOf(1), encrypt: false } }, 'false was removed in 1.0'],
-  [{ cookies: () => ({ ...keysOf(1), encrypt: false }) }, 'false was removed in 1.0'],
+  [{ cookies: { ...keysOf(1), encrypt: false } as never }, "there is no option 'encrypt'"],
+  [{ cookies: () => ({ ...keysOf(1), encrypt: false }) }, "there is no option 'encrypt'"],
   [{ cookies: () => undefined as never }, 'cookies(): expected an object'],
 ])('a server does not start with contradictory or unusable keys (%#)', async (options, text) => {
   await expect(startPool(options)).rejects.toThrow(text);

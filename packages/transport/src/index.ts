@@ -1,4 +1,4 @@
-export { compatibilityAdvice, copyMessageData } from '@rserpool/sctp/internal';
+export { copyMessageData } from '@rserpool/sctp/internal';
 export { NodeHost, addressesFor } from '@rserpool/sctp';
 export * from './host-failures.ts';
 export * from './limits.ts';

@@ -15,7 +15,7 @@ import { CommandError, ExitCode } from '../exit-code.ts';
 import { readOptionFile, wrongOption } from './option-file.ts';
 import { type Setting, type SettingTable, type SettingValues, unknownEntryText } from './setting.ts';
 import { parseConfig } from './parse-config.ts';
-import { addRetiredFlags, rejectRetiredVariables, withoutRetiredEntries } from './retired-settings.ts';
+import { withoutRetiredEntries } from './retired-entries.ts';
 
 /** The settings that hold a secret, or the path of one. */
 const secretSettings = /(token|tls-key|keys|credential|(token|key|psk)-file)$/;
@@ -34,7 +34,6 @@ export function addSettings(command: Command, table: SettingTable): void {
       'read options from a YAML or JSON file; the command line and the environment take precedence',
     ),
   );
-  addRetiredFlags(command);
 }
 
 /** The settings as the user gave them, not yet parsed. */
@@ -58,7 +57,6 @@ export async function givenSettings(
   table: SettingTable,
   environment: NodeJS.ProcessEnv = process.env,
 ): Promise<GivenSettings> {
-  rejectRetiredVariables(command, environment);
   const options: Record<string, unknown> = command.opts();
   const path = options['config'] ?? readVariable('config', environment);
   if (typeof path !== 'string' || path === '') return { options, environment, file: {}, warnings: [] };

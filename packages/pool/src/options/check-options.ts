@@ -2,7 +2,6 @@ import { isPlainObject, meantName } from '@rserpool/pool-engine';
 import { parseAddress } from '../network/address.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { describeType, describeValue, looksSecret } from './describe-value.ts';
-import { rejectRemovedOption } from './removed-options.ts';
 
 /**
  * Checks one value that the application passed in.
@@ -160,7 +159,6 @@ export const addressList = listOf("addresses like ['10.0.0.1:3863']", address);
 
 /** An unknown option may be a misspelt one, whose default would then hold in its place. @throws RSerPoolError invalid-argument */
 export function rejectUnknownOption(owner: string, name: string, known: readonly string[]): never {
-  rejectRemovedOption(name);
   const meant = meantName(name, known);
   const shown = looksSecret(name) ? '…' : name.slice(0, 100);
   const text =

@@ -5,7 +5,6 @@ import { networkChecks } from './client-options.ts';
 import { parseLabels } from './labels.ts';
 import { warnAboutMisspeltVariables } from './misspelt-variables.ts';
 import type { NetworkOptions } from '../network/network.ts';
-import { rejectRemovedVariable } from './removed-options.ts';
 import { readVariable, severalValues, variableName } from './variables.ts';
 
 type Options = OrUndefined<NetworkOptions>;
@@ -64,7 +63,6 @@ export const userVariables: Variables = {
  */
 export function withEnvironment<Given extends Options>(options: Given, more: Variables = {}): Given {
   if (options.environment === false) return options;
-  rejectRemovedVariable(options);
   const hasTls = (options.credential ?? options.tlsFiles ?? options.tls) !== undefined;
   const variables = { ...networkVariables, ...more };
   const tlsNames = hasTls ? [] : unsetNames({ ...tlsVariables, ...credentialVariables });

@@ -1,4 +1,3 @@
-import { rejectRemovedVariable } from '../removed-options.ts';
 import { UdpLink } from './udp-link.ts';
 import type { UdpLinkOptions } from './udp-link.ts';
 import { conventionsBeside, registeredUdpPort } from './udp-ports.ts';
@@ -13,7 +12,6 @@ export interface OpenUdpLinkOptions extends Omit<UdpLinkOptions, 'udpPort'> {
 
 /** A link, and an SCTP port for an endpoint on it. @throws SctpError as UdpLink */
 export function openUdpLink(options: OpenUdpLinkOptions): { readonly link: UdpLink; readonly port: number } {
-  rejectRemovedVariable();
   const { port = 0, udpPort = registeredUdpPort } = options;
   const link = new UdpLink({
     ...options,

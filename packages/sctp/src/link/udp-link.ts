@@ -2,7 +2,6 @@ import { canonicalAddress, isLoopback } from '../port/address-scope.ts';
 import type { Fragmentation, PathAddress, ProcessWatch, Routes } from '../port/packet-link.ts';
 import type { SctpHost } from '../port/sctp-host.ts';
 import { commonHeaderBytes } from '../packet/packet-layout.ts';
-import { rejectRemovedOptions } from '../removed-options.ts';
 import { SctpError } from '../sctp-error.ts';
 import { limitedErrorLog } from './limited-error-log.ts';
 import { LifelineListener } from './lifeline.ts';
@@ -88,7 +87,6 @@ export class UdpLink extends SharedLink {
     super(anyDynamicPort());
     const { addresses = ['::'], udpPort = registeredUdpPort, mtuBytes } = options;
     checkUdpPort('udpPort', udpPort, 0);
-    rejectRemovedOptions(options);
     this.#hasAnyPort = udpPort === 0;
     this.#isOwnNumberFree = this.#hasAnyPort;
     this.#peerUdpPorts = options.peerUdpPorts ?? {};

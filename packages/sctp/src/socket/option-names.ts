@@ -1,5 +1,4 @@
 // An unknown option may be a misspelt one, whose default would then hold in its place. So it is an error.
-import { rejectRemovedOptions } from '../removed-options.ts';
 import { SctpError } from '../sctp-error.ts';
 import type { BindOptions, SocketConnectOptions, SocketOptions } from './sctp-socket.ts';
 
@@ -33,7 +32,6 @@ export const connectOptionNames: Names<SocketConnectOptions> = {
 
 /** @throws SctpError invalid-argument */
 export function rejectUnknownOptions(owner: string, options: object, known: object): void {
-  rejectRemovedOptions(options);
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined || Object.hasOwn(known, name)) continue;
     const text = `${owner}: there is no option '${name}'. Remove it, or use one of ${Object.keys(known).join(', ')}.`;

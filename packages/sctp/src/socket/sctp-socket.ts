@@ -10,7 +10,6 @@ import { openUdpLink } from '../link/open-udp-link.ts';
 import type { OpenUdpLinkOptions } from '../link/open-udp-link.ts';
 import type { SharedLink } from '../link/shared-link.ts';
 import type { UdpLink } from '../link/udp-link.ts';
-import { rejectRemovedVariable } from '../removed-options.ts';
 import { SctpError } from '../sctp-error.ts';
 import {
   bindOptionNames,
@@ -124,7 +123,6 @@ export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDispos
   }
 
   private constructor(options: SocketOptions, backlog: number | undefined) {
-    rejectRemovedVariable();
     const log = options.log && guardedLog(options.log);
     const { link, closeTimeoutMs = defaultCloseTimeoutMs, processingTimeoutMs } = options;
     for (const [name, value] of Object.entries({ closeTimeoutMs, processingTimeoutMs }))
