@@ -69,15 +69,15 @@ const manualPages = files.filter((path) =>
   /^((packages\/[^/]+\/|examples\/.*)?README|SECURITY|docs\/.*)\.md$/.test(path),
 );
 
-test('only the page on upgrades names a removed entry point or option', () => {
+test('no page names a removed entry point or option', () => {
   const removed =
     /rserpool\/(handler|browser|testing)\b|\b(strictHooks|moveAfterEachCall|callerHeaders|call\.checkpoint)\b|`(strict|unwind)(: true)?`/;
   expect(manualPages.length).toBeGreaterThan(40);
-  expect(manualPages.filter((page) => removed.test(read(page)))).toEqual(['docs/operations/upgrading.md']);
+  expect(manualPages.filter((page) => removed.test(read(page)))).toEqual([]);
 });
 
-test('only the pages on upgrades and stored formats speak of releases before 0.8.0', () => {
-  const pastRelease = /\b(release|version)s? 0\.[1-7]\b|(?<![\d.])0\.[1-7]\.0(?!\.?\d)/i;
+test('only the pages on upgrades and stored formats speak of releases before 1.0.0', () => {
+  const pastRelease = /\b(release|version)s? 0\.[1-8]\b|(?<![\d.])0\.[1-8]\.0(?!\.?\d)/i;
   const mayDoSo = /^docs\/(operations\/upgrading|reference\/formats\/)/;
   const pages = manualPages.filter((path) => !mayDoSo.test(path));
   expect(pages.filter((page) => pastRelease.test(read(page)))).toEqual([]);
