@@ -99,7 +99,7 @@ export class SocketAssociation
   readonly #events = new EventDispatcher<SocketAssociationEvents>(this, (thrown, name) =>
     this.#listenerFailed(thrown, name),
   );
-  readonly #up = Promise.withResolvers<void>();
+  readonly #up: PromiseWithResolvers<void> = Promise.withResolvers();
   readonly #down = Promise.withResolvers<AssociationEnd>();
   /** Set while the send buffer is full. */
   #room: PromiseWithResolvers<void> | undefined;
