@@ -85,7 +85,7 @@ describe('a server without a key', () => {
         code: 'session-failed',
         failure: { code: 'no-state-key', message: expect.stringContaining('RSERPOOL_KEY') as unknown },
       });
-      expect(warnings.get('serve threw')).toMatch(/0\.8\.0.*cookies: 'plain'.*set RSERPOOL_KEY/);
+      expect(warnings.get('serve threw')).toMatch(/RSPLIB.*cookies: 'plain'.*set RSERPOOL_KEY/);
     },
   );
 
