@@ -163,7 +163,9 @@ describe('a registrar', () => {
       await expect(startElement([registrar], options)).rejects.toThrow('registration-rejected');
     }
     expect(warnings).toEqual([
-      expect.stringMatching(/pool 'TestPool' uses tcp.*use sctp are rejected.*RSERPOOL_TRANSPORT=sctp-udp/),
+      expect.stringMatching(
+        /pool 'TestPool' uses tcp.*use sctp are rejected.*same transport, with RSERPOOL_TRANSPORT/,
+      ),
     ]);
     const metrics = await fetch(`http://${registrar.probesAddress}/metrics`);
     expect(await metrics.text()).toMatch(/rejections_total\{.*cause="inconsistentTransportType".*\} 2\n/);

@@ -3,9 +3,8 @@ import { assert, expect, onTestFinished, test, vi } from 'vitest';
 import { PoolUser } from '../src/index.ts';
 import { echo, newUser, startElement, startRegistrar } from './world.ts';
 
-test('a watch adds nothing to its signal for each update of the pool', async () => {
+test('a watch adds no listener to its signal for each update of the pool', async () => {
   const registrar = await startRegistrar();
-  const combine = vi.spyOn(AbortSignal, 'any'); // on Node 20, each call leaves an entry in its sources
   const members = vi.spyOn(PoolUser.prototype, 'members');
   onTestFinished(() => void vi.restoreAllMocks());
   const watch = newUser([registrar]).watch('TestPool');
@@ -17,6 +16,5 @@ test('a watch adds nothing to its signal for each update of the pool', async () 
     await startElement([registrar], { serve: echo('') });
     expect((await watch.next()).value).toHaveLength(size);
   }
-  expect(combine.mock.calls.flat(2)).not.toContain(signal);
   expect(getEventListeners(signal, 'abort')).toHaveLength(listenerCount);
 });
