@@ -9,8 +9,18 @@ import { startHttpProxy, startTcpProxy, startUdpProxy, StickyStateFile } from '@
 import { gatewaySettings, parseListen, runGateway } from '../gateway-service.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { superviseWorkers, workerRole } from '../reloading.ts';
-import { readOptionFile, wrongOption } from '../settings/option-file.ts';
-import { choice, duration, flag, parsed, text, texts, withDefault } from '../settings/setting.ts';
+import { wrongOption } from '../settings/option-file.ts';
+import {
+  choice,
+  duration,
+  flag,
+  parsed,
+  text,
+  texts,
+  timerDuration,
+  withDefault,
+} from '../settings/setting.ts';
+import { readStickySecret } from '../settings/sticky-secret.ts';
 
 /** `rserpool proxy`: the proxy pool user, for clients that know nothing of RSerPool. */
 export const proxyCommand = defineCommand({
@@ -39,7 +49,7 @@ export const proxyCommand = defineCommand({
     stickyKeyFile: text('<file>', 'the secret that --sticky insert needs, the same at all proxies of a pool'),
     reloadable: flag('on SIGHUP, start anew with the installed release and --config, and refuse no client'),
     connectTimeout: withDefault(
-      duration('<time>', 'try the next server after this time', { minMs: 1 }),
+      timerDuration('<time>', 'try the next server after this time', { minMs: 1 }),
       followDefaults.connectTimeoutMs,
     ),
     timeout: withDefault(
@@ -54,7 +64,7 @@ export const proxyCommand = defineCommand({
       minMs: 0,
     }),
     drain: withDefault(
-      duration(
+      timerDuration(
         '<seconds>',
         'reset connections this long after their server has left the pool, if another one serves or it was drained',
         { minMs: 0 },
@@ -165,7 +175,5 @@ function withSecret(
       '--sticky',
       "insert needs --sticky-key-file, so that users keep their server when a proxy is replaced. Create the file once, as with 'openssl rand -hex 32 > sticky.key', and give it to all proxies of the pool",
     );
-  const secret = readOptionFile('--sticky-key-file', path).trim();
-  if (secret.length < 16) throw wrongOption('--sticky-key-file', 'expected at least 16 characters');
-  return { ...sticky, secret };
+  return { ...sticky, secret: readStickySecret(path) };
 }
