@@ -148,8 +148,8 @@ export const commitMutations: readonly Mutation[] = [
     name: 'job-resumed-forever',
     broken: 'only uncommitted messages count as work',
     file: losses,
-    from: '(visit.reportsIdle && !isIdle)',
-    to: 'false',
+    from: '|| !isIdle;',
+    to: ';',
   },
   {
     name: 'any-commit-restarts-count',
