@@ -11,7 +11,7 @@ const repository = fileURLToPath(new URL('../../..', import.meta.url));
 const cache = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'rserpool/releases');
 const tools = join(repository, 'node_modules');
 
-/** The commits whose stored data must open, oldest first. The first two call themselves 0.1.0; the others are 0.2.0 to 0.8.0. */
+/** The commits whose stored data must open, oldest first. The first two call themselves 0.1.0; the others are 0.2.0 to 1.0.0. */
 export const releases = [
   '98d3a0a',
   '6cb51ea1',
@@ -22,11 +22,12 @@ export const releases = [
   '8e584990',
   'c7229710',
   '61c7fb14',
+  '9547608f',
 ] as const;
 export type Release = (typeof releases)[number];
 
-/** 0.8.0: its programs must keep working, and its processes must work beside those of this tree. */
-export const lastRelease: Release = '61c7fb14';
+/** 1.0.0: its programs must keep working, and its processes must work beside those of this tree. */
+export const lastRelease: Release = '9547608f';
 
 export interface BuiltRelease {
   /** The built work tree, without its development tools. It is shared: do not write to it. */
@@ -38,7 +39,7 @@ export interface BuiltRelease {
 }
 
 /**
- * Builds a release from git, once per machine. It needs a release with a packed library: 0.2.0 or later. That may
+ * Builds a release from git, once per machine. The release must have the build scripts of the last one. The build may
  * download packages, so await it at the top of a test file, where no timeout applies.
  */
 export async function builtRelease(release: Release): Promise<BuiltRelease> {
@@ -86,7 +87,7 @@ async function compile(cwd: string): Promise<void> {
   await node(join(tools, 'typescript-native/bin/tsc'), '-b', 'packages', '--noCheck');
   // The live page bundles this development dependency, and the command copies its licence from here.
   await cp(join(tools, 'preact'), join(cwd, 'node_modules/preact'), { recursive: true });
-  await node('packages/web/build.js');
-  await node('packages/cli/bundle.js');
+  await node('packages/live-page/build.js');
+  await node('scripts/bundle.ts');
   await node('scripts/npm-packages.ts');
 }
