@@ -45,7 +45,7 @@ test.each([
   });
 });
 
-test.each(['1cb8fd47', '61c7fb14'])(
+test.each(['1cb8fd47', '61c7fb14', '9547608f'])(
   'a store of runs of %s keeps its results when runs are added',
   async (release) => {
     const folder = project(current, `${release}/files`);
@@ -132,7 +132,7 @@ onLinux('the command', () => {
 });
 
 onLinux('run', () => {
-  test.each(['2e7a7749', '61c7fb14'])(
+  test.each(['2e7a7749', '61c7fb14', '9547608f'])(
     'continues a job log of %s with the failed job and the changed input',
     async (release) => {
       const folder = project(current, `${release}/files`);

@@ -20,6 +20,7 @@ const tokens = {
   '61c7fb14': readFixture('61c7fb14', 'tokens.json') as Tokens<
     'keyless' | 'credential' | 'compatibility 0.1' | 'compatibility 0.2'
   >,
+  '9547608f': readFixture('9547608f', 'tokens.json') as Tokens<'credential'>,
 };
 const stateKey = '5e'.repeat(32);
 const plain = { items: ['tea', 'line\nbreak'], at: '2024-02-29T12:00:00.123Z' };
@@ -164,6 +165,7 @@ describe('a key folder', () => {
     ['1cb8fd47', 'keys'],
     ['1cb8fd47', 'keys-in-rotation'],
     ['61c7fb14', 'keys'],
+    ['9547608f', 'keys'],
   ] as const)('of %s secures a pool, and keeps its files: %s', async (release, name) => {
     const { folder, texts, read, folderOf } = copyOf(release, name);
     await expectToWork(release, folderOf);
@@ -212,4 +214,17 @@ test('an access file of 1cb8fd47 allows the same', () => {
     ['spiffe://example.org/web', 'use', ...pools],
     ['admin', 'operate'],
   ]);
+});
+
+test.each([
+  ['URI:spiffe://example.org/ns/shop/sa/web', ['use']],
+  ['URI:spiffe://example.org/ns/a/b/sa/web', []],
+  ['DNS:Pod-1.orders.shop.svc', ['serve']],
+  ['DNS:a.b.orders.shop.svc', []],
+  ['admin-ann', ['operate']],
+])('an access file with the wildcards of 9547608f gives %s the roles %j', (name, roles) => {
+  const rules = readAccessFile(join(import.meta.dirname, '9547608f/files/access.txt'));
+  const peer = name.includes(':') ? { identity: 'pod', names: [name] } : name;
+  const allRoles = ['registrar', 'operate', 'serve', 'use'] as const;
+  expect(allRoles.filter((role) => rules.allows(peer, role, poolHandle('orders')))).toEqual(roles);
 });

@@ -16,6 +16,8 @@ const firstReleases: Readonly<Record<string, Release>> = {
   'wire-additions': '8e584990',
   'wire-additions-0.7': 'c7229710',
   'stream-prefixes': 'c7229710',
+  'message-tokens': '9547608f',
+  'session-keys': '9547608f',
 };
 
 /** These had two sets of entry points. Their root export wrote `journals.json`, and `rserpool/rpc` wrote `journals-rpc.json`. */

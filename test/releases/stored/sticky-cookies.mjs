@@ -47,7 +47,7 @@ const { stored } = file === undefined ? {} : JSON.parse(readFileSync(file, 'utf8
 const output = {};
 for (const [flags, port] of Object.entries(proxyPorts)) {
   // Since 1.0 the key is required, and cookies that were set without one must stay valid.
-  const addedKey = stored && !flags.includes('sticky.key') ? ' --sticky-key-file sticky.key' : '';
+  const addedKey = flags.includes('sticky.key') ? '' : ' --sticky-key-file sticky.key';
   const args = `proxy Web --mode http --listen ${port} --connect-timeout 100s ${flags}${addedKey}`.split(' ');
   const proxy = spawn(process.execPath, [command, ...args], { stdio: ['ignore', 'pipe', 'inherit'] });
   await once(proxy.stdout, 'data');

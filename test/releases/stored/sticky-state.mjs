@@ -29,7 +29,7 @@ const fixedDate = '--import=data:text/javascript,Date.now=()=>1.8e12';
 const words = 'proxy Web --mode http --listen 8001 --connect-timeout 100s --sticky insert'.split(' ');
 // Since 1.0 the key is required, and cookies that were set without one must stay valid.
 writeFileSync('sticky.key', `${'5e'.repeat(32)}\n`, { mode: 0o600 });
-if (stored) words.push('--sticky-key-file', 'sticky.key');
+words.push('--sticky-key-file', 'sticky.key');
 const proxy = spawn(process.execPath, [fixedDate, 'node_modules/@rserpool/cli/bin/rserpool.js', ...words], {
   stdio: ['ignore', 'pipe', 'inherit'],
 });
