@@ -1,50 +1,42 @@
-// Journals with placeholders and error classes are only read. The root export of 0.8.0 writes them here, and this tree replays them.
+// Journals with placeholders and error classes are only read. test/releases/61c7fb14/make-outcome-tokens.mjs says how they were stored.
 import { inspect } from 'node:util';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { releasedLibrary, type RpcLibrary } from '../../../../test/releases/libraries.ts';
-import { CallError, silent } from '../../src/index.ts';
+import { describe, expect, test, vi } from 'vitest';
+import { errorClasses } from '../../../../test/releases/61c7fb14/error-classes.ts';
+import { readFixture } from '../../../../test/releases/project.ts';
+import { CallError } from '../../src/index.ts';
 import type { Call } from '../../src/index.ts';
-import { key, servedPool } from '../calls-world.ts';
-import { errorOf, unavailable } from '../step-support.ts';
+import { servedPool } from '../calls-world.ts';
+import { errorOf } from '../step-support.ts';
 
-const writer = (await releasedLibrary('61c7fb14')).pools as unknown as RpcLibrary;
+const tokens = readFixture('61c7fb14', 'outcome-tokens.json') as Record<
+  'mail' | 'coupon' | keyof Classes,
+  string
+>;
 
-type ErrorBase = new (code: string, message: string) => CallError;
 /** The first part of a handler. It returns the rest, which only the replay reaches. */
-type Start = (call: Call, Base: ErrorBase) => Promise<(state: { value: unknown }) => unknown>;
+type Start = (call: Call) => Promise<(state: { value: unknown }) => unknown>;
 
-/** A session whose call of `run` has stopped between the two parts of its handler, and whose server is now one of this tree. */
-async function interrupted(start: Start) {
-  const orderOf = (Base: ErrorBase, pause: () => unknown) =>
-    class Order {
-      value: unknown = 0;
-      async run(_: undefined, call: Call): Promise<unknown> {
-        const rest = await start(call, Base);
-        await call.step('pause', pause);
-        return rest(this);
-      }
-      view(): unknown {
-        return this.value;
-      }
-    };
-  const { pool, registrars, addServer, removeOldest, logged } = await servedPool(
-    orderOf(CallError, () => undefined),
-  );
-  await removeOldest();
-  const options = { methods: ['run'], key, registrars, log: silent };
-  const first = await writer.serve<object>('Pool', orderOf(writer.CallError, unavailable), options);
-  onTestFinished(() => first.abort());
-  const order = pool.session();
-  await expect(order.run()).rejects.toThrow("step 'pause'");
-  await addServer();
-  await first.abort();
-  return { order, logged };
+/** A session whose call of `run` has stopped between the two parts of its handler. */
+async function interrupted(name: keyof typeof tokens, start: Start) {
+  class Order {
+    value: unknown = 0;
+    async run(_: undefined, call: Call): Promise<unknown> {
+      const rest = await start(call);
+      await call.step('pause', () => undefined, { keyTtlMs: Infinity }); // a recording gets old
+      return rest(this);
+    }
+    view(): unknown {
+      return this.value;
+    }
+  }
+  const { pool, logged } = await servedPool(Order);
+  return { order: pool.session({ from: tokens[name] }), logged };
 }
 
 describe('the placeholder of a result that could not be serialised', () => {
   async function mailed(use: (response: Response, state: { value: unknown }, call: Call) => unknown) {
     const send = vi.fn(() => new Response('sent'));
-    const served = await interrupted(async (call) => {
+    const served = await interrupted('mail', async (call) => {
       const response = await call.step('mail', send);
       return (state) => use(response, state, call);
     });
@@ -54,7 +46,7 @@ describe('the placeholder of a result that could not be serialised', () => {
 
   test('can be ignored', async () => {
     const { order, send } = await mailed(() => 'done');
-    expect([await order.run(), send.mock.calls.length]).toEqual(['done', 1]);
+    expect([await order.run(), send.mock.calls.length]).toEqual(['done', 0]);
   });
 
   test.each<[string, Parameters<typeof mailed>[0]]>([
@@ -81,48 +73,11 @@ describe('the placeholder of a result that could not be serialised', () => {
     const { order, send, logged } = await mailed(use);
     for (let attempt = 0; attempt < 2; attempt++)
       await expect(order.run()).rejects.toThrow("step 'mail': value is an instance of Response");
-    expect([await order.view(), send.mock.calls.length]).toEqual([0, 1]);
+    expect([await order.view(), send.mock.calls.length]).toEqual([0, 0]);
     expect(logged('step outcome unavailable')[0]).toMatchObject({ level: 'error', step: 'mail' });
   });
 });
 
-/** Each call gives new classes, as another process has them. */
-function errorClasses(Base: ErrorBase) {
-  class ShopError extends Base {
-    static refundable = false;
-    readonly cents = 5;
-    readonly #token = 'secret';
-    get token(): string {
-      return this.#token;
-    }
-    needsRefund(): boolean {
-      return false;
-    }
-  }
-  class Captured extends ShopError {
-    static override refundable = true;
-    override needsRefund(): boolean {
-      return true;
-    }
-  }
-  class Redacting extends ShopError {
-    readonly card = 'secret';
-    toJSON(): object {
-      return { cents: this.cents, card: '***' };
-    }
-    [inspect.custom](): string {
-      return 'redacted';
-    }
-  }
-  class Private extends ShopError {
-    readonly card = 'secret';
-    readonly #last = 42;
-    toJSON(): object {
-      return { last: this.#last };
-    }
-  }
-  return { ShopError, Captured, Redacting, Private };
-}
 type Classes = ReturnType<typeof errorClasses>;
 
 describe('an error with a class', () => {
@@ -132,8 +87,8 @@ describe('an error with a class', () => {
     thrown: keyof Classes,
     read: (error: unknown, classes: Classes, call: Call) => unknown,
   ): Promise<unknown> {
-    const { order } = await interrupted(async (call, Base) => {
-      const classes = errorClasses(Base);
+    const { order } = await interrupted(thrown, async (call) => {
+      const classes = errorClasses(CallError);
       const error = await errorOf(
         call.step('charge', () => Promise.reject(new classes[thrown]('declined', 'no'))),
       );
@@ -201,8 +156,8 @@ describe('an error with a class', () => {
   });
 
   test('stops a replay that would confuse two classes of one name', async () => {
-    const { order } = await interrupted(async ({ step }, Base) => {
-      const [coupons, stock] = [errorClasses(Base), errorClasses(Base)];
+    const { order } = await interrupted('coupon', async ({ step }) => {
+      const [coupons, stock] = [errorClasses(CallError), errorClasses(CallError)];
       const error: unknown = await errorOf(
         step('coupon', () => Promise.reject(new coupons.ShopError('no-coupon', ''))),
       );
