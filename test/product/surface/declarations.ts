@@ -9,28 +9,13 @@ export interface Module {
   readonly file: string;
 }
 
-/** The tree of 0.8.0 has these entry points only in other packages, by their folder and subpath there. */
-const outsideRserpool = [
-  { name: 'rserpool/agent', folder: 'gateway', subpath: './agent' },
-  { name: 'rserpool/operations', folder: 'operations', subpath: './operations' },
-  { name: 'rserpool/simulator', folder: 'simulator', subpath: '.' },
-];
-
 /** The entry points of a built work tree that users can install. */
 export function modulesOf(root: string): Module[] {
   const entriesIn = (folder: string): EntryPoint[] =>
     existsSync(join(root, 'packages', folder)) ? entryPointsOf(folder, root) : [];
-  const listed = publishedPackages
+  return publishedPackages
     .flatMap(entriesIn)
     .map(({ specifier, declarationFile }) => ({ name: specifier, file: declarationFile }));
-  const unlisted = outsideRserpool
-    .filter(({ name }) => !listed.some((module) => module.name === name))
-    .flatMap(({ name, folder, subpath }) =>
-      entriesIn(folder)
-        .filter((entry) => entry.subpath === subpath)
-        .map(({ declarationFile }) => ({ name, file: declarationFile })),
-    );
-  return [...listed, ...unlisted];
 }
 
 /**
