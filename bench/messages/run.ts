@@ -44,7 +44,7 @@ const staleCacheMs = values.cached ? 1_000 : undefined;
 
 const ownLibrary = new URL('../../packages/cli/dist/bundle/index.js', import.meta.url);
 const otherPath = values['against-release']
-  ? `${(await builtRelease(lastRelease)).root}/dist/npm/rserpool/dist/index.js`
+  ? `${(await builtRelease(lastRelease)).root}/dist/npm/rserpool/dist/bundle/index.js`
   : values.against;
 const otherLibrary = otherPath === undefined ? undefined : pathToFileURL(otherPath);
 

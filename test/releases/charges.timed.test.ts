@@ -10,15 +10,7 @@ import { repeatsIn, startBank } from './bank/bank.ts';
 import { Customer } from './bank/customer.ts';
 import type { Habit } from './bank/customer.ts';
 import { cleanUp, project } from './project.ts';
-import {
-  credentialsOf,
-  environmentOf,
-  Group,
-  registrarPair,
-  released,
-  releasedRoot,
-  today,
-} from './rolling.ts';
+import { credentialsOf, Group, registrarPair, released, today } from './rolling.ts';
 import type { Version } from './rolling.ts';
 
 vi.setConfig({ testTimeout: 900_000 }); // only ends what hangs
@@ -33,14 +25,14 @@ const habits: Habit[] = [
   { by: 'call', method: 'repeating' },
 ];
 
-async function securedPool(old: Version) {
-  const as = await credentialsOf(old);
+async function securedPool() {
+  const as = await credentialsOf(released);
   const { registrars, asap } = await registrarPair(as('registrar').flags);
-  await registrars.rollTo(old);
+  await registrars.rollTo(released);
   const start = (version: Version, identity: string, ...args: readonly string[]): CliProcess =>
     new CliProcess(args, {
       program: join(project(version, 'bank'), `${identity}.mjs`),
-      within: environmentOf(version, `RSERPOOL_REGISTRAR=${asap.join()}`, ...as(identity).variables),
+      within: ['env', `RSERPOOL_REGISTRAR=${asap.join()}`, ...as(identity).variables],
     });
   return { registrars, start };
 }
@@ -48,7 +40,7 @@ async function securedPool(old: Version) {
 /** Nobody retries these streams, so only a move repeats one of their charges. */
 const isOfPlainStream = (purpose: string): boolean => /^(call|session) (?!pay)/.test(purpose);
 
-async function upgradeAndRollBack(old: Version, first: string): Promise<void> {
+async function upgradeAndRollBack(first: string): Promise<void> {
   // The server that stops next gets no more receipts, so it stops with charges in flight.
   let next: { leaving: CliProcess; held: string[] } | undefined;
   const bank = await startBank((purpose, shopPid) => {
@@ -56,11 +48,11 @@ async function upgradeAndRollBack(old: Version, first: string): Promise<void> {
     next.held.push(purpose);
     return next.leaving.end();
   });
-  const { registrars, start } = await securedPool(old);
+  const { registrars, start } = await securedPool();
   const ports = await freePorts(2);
   const servers = new Group(2, (version) => start(version, 'server', bank.url, 'payments', 'shop', 'carts'));
   const clients = new Group(2, (version, index) => start(version, 'client', String(ports[index])));
-  for (const group of [servers, clients]) await group.rollTo(old);
+  for (const group of [servers, clients]) await group.rollTo(released);
 
   const closing = new AbortController();
   onTestFinished(() => closing.abort());
@@ -85,7 +77,7 @@ async function upgradeAndRollBack(old: Version, first: string): Promise<void> {
 
   const groups = first === 'registrars' ? [registrars, servers, clients] : [clients, servers, registrars];
   for (const group of groups) await roll(group, today);
-  for (const group of groups.toReversed()) await roll(group, old);
+  for (const group of groups.toReversed()) await roll(group, released);
   await allHaveOrdered();
   closing.abort();
   await Promise.all(shopping);
@@ -97,11 +89,9 @@ async function upgradeAndRollBack(old: Version, first: string): Promise<void> {
   ).toBeGreaterThanOrEqual(4);
 }
 
-onLinux.each([
-  ['0.8.0', released],
-  ["0.8.0's root export", releasedRoot],
-])('a rolling upgrade from %s, and its rollback', (_, old) => {
-  test.each(['registrars', 'clients'])('%s first: no call fails, and each item is paid once', (first) =>
-    upgradeAndRollBack(old, first),
+onLinux('a rolling upgrade, and its rollback', () => {
+  test.each(['registrars', 'clients'])(
+    '%s first: no call fails, and each item is paid once',
+    upgradeAndRollBack,
   );
 });

@@ -1,13 +1,12 @@
-// One process of a default pool of 0.8.0 is upgraded without the changelog's step. It must work, or fail with that step.
+// One process of a pool of the last release that names no transport is upgraded. A change of the default would split that pool.
 import { until } from '@rserpool/testkit/until';
 import * as today from 'rserpool';
 import { listServers } from 'rserpool/operations';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { released, rpcLibraries } from './libraries.ts';
 
-type Version = '0.8.0' | 'today';
-const libraries = { '0.8.0': released.pools, today };
-const step = 'set RSERPOOL_TRANSPORT=sctp-udp';
+type Version = '1.0.0' | 'today';
+const libraries = { '1.0.0': released.pools, today };
 const log = today.silent;
 const greeter = { hello: (): string => 'hello' };
 
@@ -41,49 +40,32 @@ function greet(version: Version, pool: string, options: today.ClientOptions): Pr
 }
 
 test.each([
-  ['today', '0.8.0'],
-  ['0.8.0', 'today'],
+  ['today', '1.0.0'],
+  ['1.0.0', 'today'],
 ] as const)('a registrar of %s joins one of %s, and they share their pools', async (joining, running) => {
   const first = await startRegistrar(running);
-  await startServer('0.8.0', 'first', { registrars: first.registrars });
+  await startServer('1.0.0', 'first', { registrars: first.registrars });
   const second = await startRegistrar(joining, [first.enrp]);
-  await startServer('0.8.0', 'second', { registrars: second.registrars });
+  await startServer('1.0.0', 'second', { registrars: second.registrars });
   await until(() => [first, second].every(({ registrar }) => registrar.state.pools.length === 2));
-  expect(await greet('0.8.0', 'first', { registrars: second.registrars })).toBe('hello');
-  expect(await greet('0.8.0', 'second', { registrars: first.registrars })).toBe('hello');
+  expect(await greet('1.0.0', 'first', { registrars: second.registrars })).toBe('hello');
+  expect(await greet('1.0.0', 'second', { registrars: first.registrars })).toBe('hello');
 });
 
-describe('at an upgraded registrar', () => {
+describe.each(['today', '1.0.0'] as const)('at a registrar of %s', (version) => {
   test.each([
-    ['today', '0.8.0'],
-    ['0.8.0', 'today'],
+    ['today', '1.0.0'],
+    ['1.0.0', 'today'],
   ] as const)('a client of %s calls a server of %s', async (client, server) => {
-    const { registrars } = await startRegistrar('today');
+    const { registrars } = await startRegistrar(version);
     await startServer(server, 'pool', { registrars });
     expect(await greet(client, 'pool', { registrars })).toBe('hello');
   });
 
-  test('an upgraded server joins those of 0.8.0 only with the step', async () => {
-    const { registrars } = await startRegistrar('today');
-    await startServer('0.8.0', 'pool', { registrars });
-    await expect(startServer('today', 'pool', { registrars })).rejects.toThrow(step);
-    await startServer('today', 'pool', { registrars, transport: 'sctp-udp' });
-  });
-});
-
-describe('at a registrar of 0.8.0', () => {
-  test('an upgraded server and client name the step', async () => {
-    const { registrars } = await startRegistrar('0.8.0');
-    await Promise.all([
-      expect(startServer('today', 'pool', { registrars })).rejects.toThrow(step),
-      expect(
-        new today.PoolUser({ registrars, log, signal: AbortSignal.timeout(100_000) }).resolve('pool'),
-      ).rejects.toThrow(step),
-    ]);
-  });
-
-  test("an operator's command names the step", async () => {
-    const { enrp } = await startRegistrar('0.8.0');
-    await expect(listServers({ registrars: [enrp], log })).rejects.toThrow(step);
+  test("an upgraded server joins one of 1.0.0, and an operator's command lists both", async () => {
+    const { registrars, enrp } = await startRegistrar(version);
+    await startServer('1.0.0', 'pool', { registrars });
+    await startServer('today', 'pool', { registrars });
+    expect(await listServers({ registrars: [enrp], log })).toHaveLength(2);
   });
 });

@@ -4,9 +4,17 @@ import type { Log, PoolElementOptions, ServedSession, Session, SessionOptions } 
 import { onTestFinished } from 'vitest';
 import { released } from './libraries.ts';
 
-const libraries = { '0.8.0': released.pools, today };
-export const versions = ['0.8.0', 'today'] as const;
+const libraries = { '1.0.0': released.pools, today };
+const versions = ['1.0.0', 'today'] as const;
 type Version = (typeof versions)[number];
+/** A client and two servers that do not all have one version. */
+export const mixes = versions
+  .flatMap((client) => versions.flatMap((first) => versions.map((second) => ({ client, first, second }))))
+  .filter((mix) => new Set(Object.values(mix)).size > 1);
+export const bothDirections = [
+  ['today', '1.0.0'],
+  ['1.0.0', 'today'],
+] as const;
 export const patienceMs = 100_000;
 const psk = Buffer.alloc(32, 0x7a);
 const transports = {
@@ -19,7 +27,7 @@ export const transportNames = Object.keys(transports) as Transport[];
 
 /** The first id seals. */
 export function keysOf(...ids: [number, ...number[]]): today.CookieKeys {
-  return { keys: new Map(ids.map((id) => [id, Buffer.alloc(32, id)])), sealingKeyId: ids[0], encrypt: true };
+  return { keys: new Map(ids.map((id) => [id, Buffer.alloc(32, id)])), sealingKeyId: ids[0] };
 }
 
 /** Appends each message to the state, and answers '?' with it. */
@@ -99,9 +107,12 @@ export async function startPool(transport: Transport) {
     onTestFinished(() => user.close());
     const commitTimeoutMs = options.commits === false ? undefined : patienceMs;
     const limits = { timeoutMs: patienceMs, connectTimeoutMs: patienceMs, commitTimeoutMs };
-    // Both versions then write and read the same tokens. 0.8.0 does not know the option.
-    const unbound = version === 'today' && { source: false as const };
-    const session = await user.openSession('letters', { commits: true, ...unbound, ...limits, ...options });
+    const session = await user.openSession('letters', {
+      commits: true,
+      source: false,
+      ...limits,
+      ...options,
+    });
     onTestFinished(() => session.abort());
     return session;
   }

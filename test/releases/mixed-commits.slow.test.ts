@@ -3,21 +3,18 @@ import { once } from 'node:events';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, test } from 'vitest';
 import {
+  bothDirections,
   keysOf,
+  mixes,
   patienceMs,
   resumable,
   spell,
   startPool,
   transportNames,
-  versions,
 } from './mixed-commit-pool.ts';
 
-const mixes = versions.flatMap((client) =>
-  versions.flatMap((first) => versions.map((second) => ({ client, first, second }))),
-);
-
 describe.each(transportNames)('failover, over %s', (transport) => {
-  describe.each(mixes.filter((mix) => new Set(Object.values(mix)).size > 1))(
+  describe.each(mixes)(
     'a client of $client, which moves from a server of $first to one of $second',
     ({ client, first, second }) => {
       test.each(['crash', 'drain'])('has each message once in its state after a %s', async (ending) => {
@@ -52,35 +49,35 @@ describe.each(transportNames)('failover, over %s', (transport) => {
   );
 });
 
-test.each(transportNames)(
-  'a client of 0.8.0 takes `fail` for an exception, and keeps its commits, over %s',
-  async (transport) => {
-    const { register, open } = await startPool(transport);
-    let failureCount = 0;
-    await register('today', {
-      async serve(served) {
-        for await (const message of served) {
-          if (message.text() !== '!') await served.commit(message);
-          else served.fail({ code: 'bad-file', message: `Failure ${++failureCount}` });
-        }
-      },
-    });
-    const session = await open('0.8.0', { maxDeliveryAttempts: 2 });
-    await session.send('a', { position: 1 });
-    await expect(session.request('!', { timeoutMs: patienceMs })).rejects.toThrow(
-      /no-element.*check the servers' logs/,
-    );
-    expect([failureCount, session.position]).toEqual([2, 1]);
-  },
-);
+describe.each(transportNames)('`fail`, over %s', (transport) => {
+  test.each(bothDirections)(
+    'a client of %s gets the code from a server of %s, and keeps its commits',
+    async (client, server) => {
+      const { register, open } = await startPool(transport);
+      let failureCount = 0;
+      await register(server, {
+        async serve(served) {
+          for await (const message of served) {
+            if (message.text() !== '!') await served.commit(message);
+            else served.fail({ code: 'bad-file', message: `Failure ${++failureCount}` });
+          }
+        },
+      });
+      const session = await open(client, { maxDeliveryAttempts: 2 });
+      await session.send('a', { position: 1 });
+      await expect(session.request('!', { timeoutMs: patienceMs })).rejects.toThrow(/bad-file.*Failure 1/);
+      expect([failureCount, session.position]).toEqual([1, 1]);
+    },
+  );
+});
 
 describe.each(transportNames)('key rotation, over %s', (transport) => {
-  test('a client of 0.8.0 keeps its state at resumable servers with batches, whose keys change', async () => {
+  test('a client of 1.0.0 keeps its state at resumable servers with batches, whose keys change', async () => {
     const { register, open, refusals } = await startPool(transport);
     let keys = keysOf(1, 2);
     const options = { ...resumable, cookies: () => keys };
     const first = await register('today', options);
-    const session = await open('0.8.0');
+    const session = await open('1.0.0');
     const departures: string[] = [];
     session.on('disconnect', ({ reason }) => departures.push(reason));
     expect(await spell(session, 'abcd')).toBe('abcd');
@@ -104,10 +101,10 @@ describe.each(transportNames)('key rotation, over %s', (transport) => {
     expect([departures.length, departures.includes('misbehaved'), refusals]).toEqual([2, false, []]);
   });
 
-  test('an idle client of 0.8.0 misses a whole rotation, and does not go on with an empty state', async () => {
+  test('an idle client of 1.0.0 misses a whole rotation, and does not go on with an empty state', async () => {
     const { register, open, refusals } = await startPool(transport);
     const first = await register('today', resumable);
-    const session = await open('0.8.0');
+    const session = await open('1.0.0');
     await spell(session, 'ab');
     await register('today', { ...resumable, cookies: keysOf(2) });
     await first.abort();
@@ -121,7 +118,7 @@ describe.each(transportNames)('key rotation, over %s', (transport) => {
     'a resumed session moves between servers with and without `resumable` and with changing keys, after each %s',
     async (ending) => {
       const { register, open, refusals } = await startPool(transport);
-      let server = await register('0.8.0');
+      let server = await register('1.0.0');
       const replaceServer = async (...next: Parameters<typeof register>): Promise<void> => {
         const last = server;
         server = await register(...next);
@@ -129,7 +126,7 @@ describe.each(transportNames)('key rotation, over %s', (transport) => {
       };
       const first = await open('today');
       await spell(first, 'ab');
-      const token = first.save(); // of a cookie that 0.8.0 has sealed
+      const token = first.save(); // of a cookie that 1.0.0 has sealed
       await spell(first, 'c');
       first.abort();
 
@@ -138,12 +135,12 @@ describe.each(transportNames)('key rotation, over %s', (transport) => {
       const session = await open('today', { from: token });
       expect(session.position).toBe(2);
       await until(() => session.save() !== token);
-      await replaceServer('0.8.0', { cookies: keysOf(2) });
+      await replaceServer('1.0.0', { cookies: keysOf(2) });
       expect(await spell(session, 'cdef')).toBe('abcdef');
 
       const moves = [
         ['ghij', 'today', { ...resumable, cookies: keysOf(2) }],
-        ['klmn', '0.8.0', { cookies: keysOf(2) }],
+        ['klmn', '1.0.0', { cookies: keysOf(2) }],
       ] as const;
       for (const [letters, version, options] of moves)
         await Promise.all([spell(session, letters), replaceServer(version, options)]);
@@ -159,14 +156,14 @@ describe.each(transportNames)('resumption, over %s', (transport) => {
   ])('a token with %s', (_name, letters) => {
     async function tokenOfOldPool() {
       const pool = await startPool(transport);
-      await Promise.all([pool.register('0.8.0'), pool.register('0.8.0')]);
+      await Promise.all([pool.register('1.0.0'), pool.register('1.0.0')]);
       const session = await pool.open('today');
       if (letters !== '') await spell(session, letters);
       await session.close();
       return { ...pool, from: session.save() };
     }
 
-    test('opens no session at servers of 0.8.0 that are not resumable, and the error names the option', async () => {
+    test('opens no session at servers of 1.0.0 that are not resumable, and the error names the option', async () => {
       const { open, from } = await tokenOfOldPool();
       const cause = /\[no-element\].*'resumable: true'/;
       let outcome = '';
@@ -188,9 +185,9 @@ describe.each(transportNames)('resumption, over %s', (transport) => {
     });
   });
 
-  test('a resumed session waits for a resumable server if one of 0.8.0 has seen a later state', async () => {
+  test('a resumed session waits for a resumable server if one of 1.0.0 has seen a later state', async () => {
     const { register, open, refusals } = await startPool(transport);
-    await register('0.8.0');
+    await register('1.0.0');
     const first = await open('today');
     await spell(first, 'a');
     const from = first.save();

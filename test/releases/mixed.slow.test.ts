@@ -11,7 +11,7 @@ afterAll(cleanUp);
 
 test.each([
   ['this tree', current, release],
-  ['0.8.0', release, current],
+  ['1.0.0', release, current],
 ])(
   '%s learns from the other that a pool has no state, and which limit it has reached',
   async (_, asking, answering) => {
@@ -25,7 +25,7 @@ test.each([
 );
 
 describe.each(['client', 'server'])(
-  'receipts, and cookies on several streams, with a %s of 0.8.0',
+  'receipts, and cookies on several streams, with a %s of 1.0.0',
   (side) => {
     const setting = {
       transport: { transport: 'sctp-udp' },

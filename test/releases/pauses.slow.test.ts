@@ -1,4 +1,4 @@
-// Clients pause for so long that this tree's closes its connections. Meanwhile a host dies, and a NAT forgets what is left.
+// Clients pause for so long that they close their connections. Meanwhile a host dies, and a NAT forgets what is left.
 // A call that is sent on a dead connection would need a second attempt.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { builtRelease, lastRelease } from '@rserpool/testkit/releases';
 import { afterAll, test } from 'vitest';
 import { cleanUp, current, temporaryFolder } from './project.ts';
 
-const trees = { today: current, '0.8.0': await builtRelease(lastRelease) };
+const trees = { today: current, '1.0.0': await builtRelease(lastRelease) };
 type Version = keyof typeof trees;
 
 const program = join(import.meta.dirname, 'pauses/party.mjs');
@@ -68,9 +68,9 @@ async function callAll(client: CliProcess): Promise<unknown> {
 
 test.skipIf(lacks(obstacle)).concurrent.for([
   { transport: 'tcp', registrar: 'today' },
-  { transport: 'tls', registrar: '0.8.0' },
+  { transport: 'tls', registrar: '1.0.0' },
   { transport: 'sctp-udp', registrar: 'today' },
-  { transport: 'sctp-udp', registrar: '0.8.0' },
+  { transport: 'sctp-udp', registrar: '1.0.0' },
 ] as const)(
   'sessions outlast a pause over $transport, with the registrar of $registrar',
   async ({ transport, registrar }, { expect, onTestFinished }) => {
@@ -83,17 +83,17 @@ test.skipIf(lacks(obstacle)).concurrent.for([
       return machine.runNode([library, ...args], variables, { program });
     };
     const command = { program: trees[registrar].command };
-    await main.runNode(['registrar', '--asap', main.address, '--json'], variables, command).event('ready');
-    const living = [start(main, 'today', 'server', 'new'), start(main, '0.8.0', 'server', 'old')];
+    const home = main.runNode(['registrar', '--asap', main.address, '--json'], variables, command);
+    await home.event('ready');
+    const living = [start(main, 'today', 'server', 'new'), start(main, '1.0.0', 'server', 'old')];
     const { elementId: doomedId } = await start(doomed, 'today', 'server', 'doomed').event('serving');
     for (const server of living) await server.event('serving');
-    const oldClient = start(main, '0.8.0', 'client', '3');
-    await oldClient.event('connected');
+    const oldClient = start(main, '1.0.0', 'client', '3');
     const client = start(hostBehind(router, lan), 'today', 'client', '3');
 
-    await client.event('idle connections retired');
+    for (const each of [client, oldClient]) await each.event('idle connections retired');
     doomed.plug('down');
-    await oldClient.event('failover'); // that takes as long as for any peer that has fallen silent
+    await home.event('removed'); // that takes as long as for any peer that has fallen silent
     for (const server of living) expect(logOf(server).filter(({ level }) => level === 'warn')).toEqual([]);
     router.exec('conntrack', '--flush');
 

@@ -13,8 +13,8 @@ class Wallet {
   }
 }
 
-test.each(['today', '0.8.0'] as const)(
-  "a server of 0.8.0 carries along the finished keys of a session whose client is %s's",
+test.each(['today', '1.0.0'] as const)(
+  "a server of 1.0.0 knows and adds to the finished keys of a session whose client is %s's",
   async (version) => {
     const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', log: silent });
     onTestFinished(() => registrar.stop());
@@ -31,11 +31,13 @@ test.each(['today', '0.8.0'] as const)(
 
     const first = await serve('today');
     await wallet.topUp(100, { key: 'a' });
-    const old = await serve('0.8.0');
+    const old = await serve('1.0.0');
     await first.abort();
-    expect(await wallet.topUp(1)).toBe(101);
+    await expect(wallet.topUp(100, { key: 'a' })).rejects.toMatchObject({ code: 'duplicate-key' });
+    expect(await wallet.topUp(1, { key: 'b' })).toBe(101);
     await serve('today');
     await old.abort();
+    await expect(wallet.topUp(1, { key: 'b' })).rejects.toMatchObject({ code: 'duplicate-key' });
     await expect(wallet.topUp(100, { key: 'a' })).rejects.toMatchObject({ code: 'duplicate-key' });
   },
 );

@@ -2,7 +2,7 @@
 import { Registrar, silent } from 'rserpool/rpc';
 import type { CallError } from 'rserpool/rpc';
 import { expect, onTestFinished, test } from 'vitest';
-import { releasedRpcVersions, rpcLibraries } from './libraries.ts';
+import { rpcLibraries } from './libraries.ts';
 import type { RpcVersion } from './libraries.ts';
 
 const products = (count: number) =>
@@ -56,7 +56,8 @@ async function outcomesOf(client: RpcVersion, server: RpcVersion) {
   };
 }
 
-test.each(releasedRpcVersions)('lists, dates, getters and the size limit are as in %s', async (old) => {
+test('lists, dates, getters and the size limit are as in 1.0.0', async () => {
+  const old = '1.0.0';
   const expected = await outcomesOf(old, old);
   expect(expected).toMatchObject({
     products: products(50),

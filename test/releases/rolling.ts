@@ -6,17 +6,10 @@ import { builtRelease, lastRelease } from '@rserpool/testkit/releases';
 import { expect } from 'vitest';
 import { current, project } from './project.ts';
 
-/** A build, and the entry point from which its programs import `serve` and `connect`. */
-export type Version = typeof current & { readonly entryPoint: string };
+export type Version = typeof current;
 
-export const today: Version = { ...current, entryPoint: 'rserpool/rpc' };
-export const released: Version = { ...(await builtRelease(lastRelease)), entryPoint: 'rserpool/rpc' };
-export const releasedRoot: Version = { ...released, entryPoint: 'rserpool' };
-
-/** @returns a command that runs a program of this version with these variables */
-export function environmentOf({ entryPoint }: Version, ...variables: readonly string[]): string[] {
-  return ['env', `ENTRY_POINT=${entryPoint}`, ...variables];
-}
+export const today: Version = current;
+export const released: Version = await builtRelease(lastRelease);
 
 export const rserpool = (version: Version, ...args: readonly string[]): CliProcess =>
   new CliProcess(args, { program: version.command });
@@ -64,11 +57,12 @@ export async function registrarPair(
 /** The flags and the variables that secure the processes of an identity. */
 type Security = (identity: string) => { flags: string[]; variables: string[] };
 
-/** A pool without TLS takes the changelog's step, and names its transport. */
-export const stateKeyOnly: Security = () => ({
-  flags: ['--transport', 'sctp-udp'],
-  variables: [`RSERPOOL_KEY=${'5e'.repeat(32)}`, 'RSERPOOL_TRANSPORT=sctp-udp'],
-});
+/** @param transport undefined for the default */
+export function stateKeyOnly(transport?: string): Security {
+  const key = `RSERPOOL_KEY=${'5e'.repeat(32)}`;
+  if (transport === undefined) return () => ({ flags: [], variables: [key] });
+  return () => ({ flags: ['--transport', transport], variables: [key, `RSERPOOL_TRANSPORT=${transport}`] });
+}
 
 export async function credentialsOf(version: Version): Promise<Security> {
   const keys = join(project(version, 'counter'), 'keys');

@@ -1,9 +1,9 @@
 // Calls with steps, tokens and large states move between this tree and the last release.
 import { until } from '@rserpool/testkit/until';
 import { Registrar, silent } from 'rserpool/rpc';
-import type { Call, CallError, Methods, ServeOptions, Step } from 'rserpool/rpc';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { releasedRpcVersions, rpcLibraries } from './libraries.ts';
+import type { Call, Methods, ServeOptions, Step } from 'rserpool/rpc';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { rpcLibraries } from './libraries.ts';
 import type { RpcVersion } from './libraries.ts';
 
 type Bank = (step: Step) => unknown;
@@ -69,17 +69,17 @@ async function startShop(kind = 'class') {
   };
   const open = (version: RpcVersion) =>
     kind === 'class' ? connect(version).session() : connect<InstanceType<Cart>>(version);
-  return { network, keys, bank, serve, serveCarts, connect, open };
+  return { keys, bank, serve, serveCarts, connect, open };
 }
 
 const shapes = ['class', 'object'].flatMap((kind) =>
   (['pay', 'deliver'] as const).map((method) => [kind, method] as const),
 );
-const mixes = releasedRpcVersions.flatMap((old) =>
-  (['today', old] as const).flatMap((client): Record<'client' | 'first' | 'second', RpcVersion>[] => [
-    { client, first: old, second: 'today' },
-    { client, first: 'today', second: old },
-  ]),
+const mixes = (['today', '1.0.0'] as const).flatMap(
+  (client): Record<'client' | 'first' | 'second', RpcVersion>[] => [
+    { client, first: '1.0.0', second: 'today' },
+    { client, first: 'today', second: '1.0.0' },
+  ],
 );
 
 describe.each(mixes)('a client of $client, from a server of $first to one of $second', (mix) => {
@@ -146,7 +146,7 @@ describe.each(mixes)('a client of $client, from a server of $first to one of $se
   });
 });
 
-test("a step's call has the same key through a client of 0.8.0 in the same process", async () => {
+test("a step's call has the same key through a client of 1.0.0 in the same process", async () => {
   const { serve, connect } = await startShop();
   const payments = { charge: (_: { to: string; cents: number }, call: Call) => call.key };
   await serve('today', 'payments', payments, { methods: ['charge'] });
@@ -160,85 +160,6 @@ test("a step's call has the same key through a client of 0.8.0 in the same proce
   await serve('today', 'orders', orders, { methods: ['pay'] });
   const client = connect<typeof orders>('today', 'orders');
   const key = await client.pay(undefined, { key: 'order' });
-  through = '0.8.0';
+  through = '1.0.0';
   expect(await client.pay(undefined, { key: 'order' })).toBe(key);
-});
-
-test("a client holds the checkpoints of 0.8.0's root export, so their work is not repeated", async () => {
-  const { keys, bank, serve, connect } = await startShop();
-  const started: number[] = [];
-  class Batch {
-    doneCount = 0;
-
-    async work(_: undefined, call: Call): Promise<number> {
-      while (this.doneCount < 3) {
-        started.push(this.doneCount);
-        if (this.doneCount === 2) await bank(call);
-        this.doneCount++;
-        await (call.checkpoint as () => Promise<void>)();
-      }
-      return this.doneCount;
-    }
-  }
-  const server = await serve('0.8.0 (root)', 'batches', Batch, { methods: ['work'] });
-  const worked = connect<typeof Batch>('today', 'batches').session().work();
-  await until(() => keys.length > 0);
-  await serve('0.8.0 (root)', 'batches', Batch, { methods: ['work'] });
-  await server.abort();
-  expect([await worked, started]).toEqual([3, [0, 1, 2, 2]]);
-});
-
-describe("what only a server of 0.8.0's root export begins, this tree continues:", () => {
-  test.each(['pay', 'deliver'] as const)('steps without a session or a key, in %s', async (method) => {
-    const { keys, serveCarts, open } = await startShop('object');
-    const server = await serveCarts('0.8.0 (root)');
-    const ordered = buy(open('today'), method);
-    await until(() => keys.length > 0);
-    await serveCarts('today');
-    await server.abort();
-    expect([await ordered, keys]).toEqual(['paid 1', [keys[0], keys[0]]]);
-  });
-
-  test.each(['class', 'object'])(
-    "a journal without a state key, if the key list has 'none': %s",
-    async (kind) => {
-      const { keys, bank, serveCarts, open } = await startShop(kind);
-      const server = await serveCarts('0.8.0 (root)', bank, { key: undefined });
-      const ordered = buy(open('today'), 'pay', kind === 'class' ? {} : { key: 'order' });
-      await until(() => keys.length > 0);
-      await serveCarts('today', bank, { key: `${'5e'.repeat(32)},none` });
-      await server.abort();
-      expect([await ordered, keys]).toEqual(['paid 1', [keys[0], keys[0]]]);
-    },
-  );
-
-  test('a journal with a subclass of CallError', async () => {
-    const { keys, bank, serve, connect } = await startShop();
-    const RootError = rpcLibraries['0.8.0 (root)'].CallError as new (code: string, message: string) => Error;
-    class NoCoupon extends RootError {}
-    let couponCount = 0;
-    const coupon = () => Promise.reject(new NoCoupon('no-coupon', `try ${++couponCount}`));
-    class Order {
-      async pay(_: undefined, call: Call): Promise<string> {
-        const code = await call.step('coupon', coupon).catch((error: unknown) => (error as CallError).code);
-        await call.step('charge', bank);
-        return code;
-      }
-    }
-    const server = await serve('0.8.0 (root)', 'carts', Order, { methods: ['pay'] });
-    const paid = connect<typeof Order>('today').session().pay();
-    await until(() => keys.length > 0);
-    await serve('today', 'carts', Order, { methods: ['pay'] });
-    await server.abort();
-    expect([await paid, couponCount, keys]).toEqual(['no-coupon', 1, [keys[0], keys[0]]]);
-  });
-});
-
-test('a client warns of the tokens of a server of 0.8.0 that has no state key', async () => {
-  const { serveCarts, network } = await startShop();
-  await serveCarts('0.8.0 (root)', undefined, { key: undefined });
-  const log = vi.fn();
-  await using carts = rpcLibraries.today.connect<Cart>('carts', { ...network, log });
-  await carts.session().save();
-  expect(log).toHaveBeenCalledWith('warn', 'tokens without a key', expect.anything());
 });

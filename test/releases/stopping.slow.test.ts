@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { rpcLibraries } from './libraries.ts';
 import type { RpcVersion } from './libraries.ts';
 
-test('Stop ends a stream cleanly whose interrupted step a server of 0.8.0 has completed', async () => {
+test('Stop ends a stream cleanly whose interrupted step a server of 1.0.0 has completed', async () => {
   let quotes = 0;
   class Chat {
     words: string[] = [];
@@ -39,7 +39,7 @@ test('Stop ends a stream cleanly whose interrupted step a server of 0.8.0 has co
   const words = chat.ask()[Symbol.asyncIterator]();
   const firstWord = words.next();
   await until(() => quotes === 1);
-  await serve('0.8.0');
+  await serve('1.0.0');
   await first.abort();
   expect((await firstWord).value).toBe('one');
   await words.return?.();

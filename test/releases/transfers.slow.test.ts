@@ -37,8 +37,7 @@ async function startPool<H extends object>(client: string, handlersOf: (turn: nu
   return { pool, next };
 }
 
-/** Only a server of 0.8.0's root export has checkpoints. */
-type Style = 'restarts' | 'reads call.received' | 'has checkpoints' | 'has steps';
+type Style = 'restarts' | 'reads call.received' | 'has steps';
 
 /** Each server but the last hangs after its share, and is killed. The last one can get the end of the previous share wrong. */
 async function download(
@@ -54,7 +53,7 @@ async function download(
     async *read(_: undefined, call: Call) {
       const style = Array.isArray(styles) ? styles[turn] : styles;
       const isLast = turn === servers.length - 1;
-      const start = style === 'reads call.received' || style === 'has checkpoints' ? call.received : 0;
+      const start = style === 'reads call.received' ? call.received : 0;
       starts.push(start);
       for (let index = start; index < (turn + 1) * itemsPerServer; index++) {
         const chunk = chunkOf(index);
@@ -62,10 +61,8 @@ async function download(
         if (faultHere === 'fewer items') return;
         if (faultHere === 'other byte') chunk[4_000] = 0;
         yield chunk;
-        if (index % 60 !== 59) continue;
-        if (style === 'has checkpoints')
-          await (call as unknown as { checkpoint(): Promise<void> }).checkpoint();
-        if (style === 'has steps') await call.step(`after ${index}`, () => steps.push(index));
+        if (style === 'has steps' && index % 60 === 59)
+          await call.step(`after ${index}`, () => steps.push(index));
       }
       if (!isLast) await never;
     },
@@ -86,13 +83,11 @@ async function download(
 }
 
 describe.each([
-  ['today', 'today > today > 0.8.0'],
-  ['today', 'today > 0.8.0 > today'],
-  ['today', '0.8.0 > today > 0.8.0'],
-  ['today', '0.8.0 (root) > today > 0.8.0 (root)'],
+  ['today', 'today > today > 1.0.0'],
+  ['today', 'today > 1.0.0 > today'],
+  ['today', '1.0.0 > today > 1.0.0'],
   ['today', 'today > today > today'],
-  ['0.8.0', 'today > 0.8.0 > today'],
-  ['0.8.0 (root)', 'today > 0.8.0 (root) > today'],
+  ['1.0.0', 'today > 1.0.0 > today'],
 ])('a client of %s, with the servers %s', (client, route) => {
   test.each([
     ['restarts', [0, 0, 0], []],
@@ -139,7 +134,7 @@ describe.each([
   });
 });
 
-describe.each(['today > 0.8.0 > today', 'today > 0.8.0 > 0.8.0'])('with the servers %s', (route) => {
+describe.each(['today > 1.0.0 > today', 'today > 1.0.0 > 1.0.0'])('with the servers %s', (route) => {
   test.each<Style[]>([
     ['restarts', 'reads call.received', 'restarts'],
     ['reads call.received', 'reads call.received', 'restarts'],
@@ -152,20 +147,7 @@ describe.each(['today > 0.8.0 > today', 'today > 0.8.0 > 0.8.0'])('with the serv
   });
 });
 
-test.each<[string, string, Style]>([
-  ['today', '0.8.0 (root)', 'has checkpoints'],
-  ['today', 'today', 'reads call.received'],
-  ['0.8.0 (root)', 'today', 'reads call.received'],
-])(
-  'a client of %s gets each item once if a download with checkpoints moves to %s',
-  async (client, next, style) => {
-    expect(await download(client, `0.8.0 (root) > ${next}`, ['has checkpoints', style])).toMatchObject({
-      digests: digestsUpTo(140),
-    });
-  },
-);
-
-describe.each([1, 64, 65, 100])('after %i items, a handler at a server of 0.8.0', (count) => {
+describe.each([1, 64, 65, 100])('after %i items, a handler at a server of 1.0.0', (count) => {
   type Read = (input: undefined, call: Call) => AsyncGenerator<Buffer>;
   const itemOf = (index: number) => Buffer.alloc(8_192, index);
   const allIndexes = Array.from({ length: count + 2 }, (_, index) => index);
@@ -182,7 +164,7 @@ describe.each([1, 64, 65, 100])('after %i items, a handler at a server of 0.8.0'
     const { pool, next } = await startPool('today', (turn) => ({ read: turn === 0 ? first : second }));
     const indexes = [];
     await next('today');
-    for await (const item of pool.read()) if (indexes.push(item[0]) === count) await next('0.8.0');
+    for await (const item of pool.read()) if (indexes.push(item[0]) === count) await next('1.0.0');
     return indexes;
   }
 

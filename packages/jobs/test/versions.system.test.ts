@@ -1,4 +1,4 @@
-// Clients and machines of 0.8.0 work with this tree. Peers with a lower version of the job format are rejected, with the cause.
+// Clients and machines of 1.0.0 work with this tree. Peers with a lower version of the job format are rejected, with the cause.
 import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CliProcess, endAll } from '@rserpool/testkit/cli-process';
@@ -14,7 +14,7 @@ afterAll(endAll);
 const isSkipped = lacks(missingLinux('/proc'));
 const released = isSkipped ? '' : (await builtRelease(lastRelease)).command;
 
-describe.skipIf(isSkipped)('beside 0.8.0', () => {
+describe.skipIf(isSkipped)('beside 1.0.0', () => {
   const optionsFor = (pool: string): readonly string[] => ['--registrar', ...registrars(), '--pool', pool];
 
   test.each([
@@ -46,39 +46,23 @@ describe.skipIf(isSkipped)('beside 0.8.0', () => {
 
   test.each([
     ['the client', { program: released }, {}],
-    ['it', {}, { program: released }],
-  ])('a job with ** is refused if %s runs 0.8.0', async (peer, client, machine) => {
-    const pool = newPool();
-    await new CliProcess(['serve', 'scripting', ...optionsFor(pool), '--json'], machine).event('ready');
-    const within = ['env', '--chdir', mkdtempSync(join(root, 'mixed-'))];
-    const running = new CliProcess(['run', ...optionsFor(pool), ...nested], { ...client, within });
-    expect(await running.line('refuses', 'stderr')).toContain(
-      `${peer} runs rserpool 0.8.0, where ** in --return misses`,
-    );
-  });
-
-  test('without 0.8.0, that job returns the files of all folders', async () => {
+    ['the machine', {}, { program: released }],
+    ['neither', {}, {}],
+  ])('a job with ** returns the files of all folders, if %s runs it', async (_, client, machine) => {
     const [pool, folder] = [newPool(), mkdtempSync(join(root, 'nested-'))];
-    await element(pool);
+    await new CliProcess(['serve', 'scripting', ...optionsFor(pool), '--json'], machine).event('ready');
     const running = new CliProcess(['run', ...optionsFor(pool), ...nested], {
+      ...client,
       within: ['env', '--chdir', folder],
     });
     expect(await running.end()).toMatchObject({ code: 0 });
     const returned = readdirSync(join(folder, 'out'), { recursive: true, encoding: 'utf8' });
     expect(returned.sort()).toEqual(['a', 'a/b', 'a/b/x.txt', 'a/x.txt', 'x.txt']);
   });
-
-  test('a client with the switch for 0.1 hears that it is gone', async () => {
-    const pool = newPool();
-    await element(pool, { log: () => undefined });
-    const line = ['run', ...optionsFor(pool), '--compatibility', '0.1', 'echo', ':::', 'a'];
-    const refusal = await new CliProcess(line, { program: released }).line('refuses', 'stderr');
-    expect(refusal).toContain('it no longer has --compatibility 0.1; remove that option');
-  });
 });
 
-describe.skipIf(isSkipped).each([1, 2])('job format %i', (version) => {
-  const cause = `runs an rserpool older than 0.8.0 (job format ${version}, expected 3); upgrade it to 0.8.0 or later`;
+describe.skipIf(isSkipped).each([2, 3])('job format %i', (version) => {
+  const cause = `uses version ${version} of the job format instead of 4; upgrade its rserpool`;
 
   test('of a client is rejected, and both sides learn why', async () => {
     const [pool, logged] = [newPool(), new Array<unknown>()];
@@ -90,10 +74,7 @@ describe.skipIf(isSkipped).each([1, 2])('job format %i', (version) => {
       elementMessage,
     );
     expect(await conversation.receive()).toMatchObject({ message: { type: 'not-ready' } });
-    if (version === 1) {
-      expect(await conversation.receive()).toMatchObject({ message: { type: 'ready' } });
-      await conversation.sendControl({ type: 'job', text: '' });
-    } else await conversation.sendControl({ type: 'claim', version, run: 'a', slots: 1 });
+    await conversation.sendControl({ type: 'claim', version, run: 'a', slots: 1 });
     const text = `the client ${cause}`;
     expect(await conversation.receive()).toMatchObject({ message: { type: 'refused', reason: text } });
     expect(logged).toMatchObject([{ text }]);
@@ -106,7 +87,7 @@ describe.skipIf(isSkipped).each([1, 2])('job format %i', (version) => {
       commits: false,
       serve: async (session) => {
         const greeting = { type: 'ready', info: 'node1 (rserpool)' } as const;
-        await new Conversation(session, userMessage).sendRsplib(greeting, version === 1 ? 0 : version);
+        await new Conversation(session, userMessage).sendRsplib(greeting, version);
         await new Promise((resolve) => session.once('end', resolve));
       },
     });
@@ -117,19 +98,14 @@ describe.skipIf(isSkipped).each([1, 2])('job format %i', (version) => {
   });
 });
 
-test.skipIf(isSkipped)(
-  'a client whose claim comes late is sent away, and gets no second greeting',
-  async () => {
-    const pool = newPool();
-    await element(pool);
-    const user = new PoolUser({ registrars: registrars() });
-    onTestFinished(() => user.close());
-    const session = await user.openSession(pool, { commits: false, resend: false });
-    const ended = new Promise((resolve) => session.once('disconnect', resolve));
-    const conversation = new Conversation(session, elementMessage);
-    await conversation.receive();
-    await conversation.receive();
-    await conversation.sendControl({ type: 'claim', version: 3, run: 'a', slots: 1 });
-    expect(await ended).toMatchObject({ reason: 'rejected' });
-  },
-);
+test.skipIf(isSkipped)('a client that sends no claim in time is sent away', async () => {
+  const pool = newPool();
+  await element(pool);
+  const user = new PoolUser({ registrars: registrars() });
+  onTestFinished(() => user.close());
+  const session = await user.openSession(pool, { commits: false, resend: false });
+  const ended = new Promise((resolve) => session.once('disconnect', resolve));
+  const conversation = new Conversation(session, elementMessage);
+  await conversation.receive();
+  expect(await ended).toMatchObject({ reason: 'rejected' });
+});

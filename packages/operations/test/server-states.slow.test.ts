@@ -73,7 +73,7 @@ test('the last release selects no sick or drained server, also after a takeover'
   await registrar.stop();
   for (const element of [sick, drained])
     await vi.waitFor(
-      () => expect(`sctp://127.0.0.1:${element.state.home?.port}`).toBe(old.asapAddress),
+      () => expect(String(element.state.home?.port)).toBe(new URL(old.asapAddress).port),
       waiting,
     );
   await vi.waitFor(() => expect(sick.state.phase).toBe('drained'), waiting);

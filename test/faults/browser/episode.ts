@@ -99,29 +99,23 @@ function checkErrors({ user, clicks, pairs, errors }: Episode): void {
     assert.ok(hasReason(click), `an error without a reason: ${click.end}, ${click.message}`);
 }
 
-/** A page of the last release takes such a Stop for a failed cleanup. */
-function isUnfinishedStop({ isStopped, isLastRelease, end, unfinished }: Click): boolean {
-  if (isStopped !== true) return false;
-  return isLastRelease === true ? end === 'unfinished' : end === 'aborted' && unfinished === true;
+function isUnfinishedStop({ isStopped, end, unfinished }: Click): boolean {
+  return isStopped === true && end === 'aborted' && unfinished === true;
 }
 
 /** Does what a page does when it loads. If that finds a stopped call, the user asks for its rest. @returns the last click */
 async function finish({ user, button, clicks, effectsAtStop, isGivenUp }: Episode): Promise<Click> {
   const { outside, note } = user.setting;
   const wasStopped = clicks.some(({ isStopped }) => isStopped);
-  // A page of the last release does not show a stopped call that is unfinished.
-  if (wasStopped && (await user.tab.hasLastRelease())) await user.tab.reload();
   const onLoad = await user.tab.pressAndWait(button);
-  const hasOnlyNewPages = !clicks.some(({ isLastRelease }) => isLastRelease);
   if (onLoad.result !== 'stopped') {
-    if (hasOnlyNewPages && !isGivenUp)
-      assert.ok(!clicks.some(isUnfinishedStop), 'a stopped call is not shown');
+    if (!isGivenUp) assert.ok(!clicks.some(isUnfinishedStop), 'a stopped call is not shown');
     return onLoad;
   }
   note('stopped and unfinished');
   assert.ok(wasStopped, 'a Stop that nobody has pressed');
   assert.deepEqual(await user.view(), user.expected.view, 'a stopped call has changed the session');
-  if (effectsAtStop !== undefined && hasOnlyNewPages)
+  if (effectsAtStop !== undefined)
     assert.equal(outside.effects.length, effectsAtStop, 'a step has started after Stop');
   return user.tab.pressAndWait('continueStopped', button);
 }

@@ -52,14 +52,11 @@ function checkText(parts: readonly string[], { texts }: Evidence): boolean {
   return round === rounds && rest?.length === 0;
 }
 
-/**
- * @returns the index of the click that has continued a stopped answer, or -1. Only the user may ask for that, but a page of the last release
- * takes such a call for any unfinished one.
- */
+/** @returns the index of the click that has continued a stopped answer, or -1. Only the user may ask for that. */
 function continuationOf(clicks: readonly Click[]): number {
   return clicks.findLastIndex(
-    ({ button, isLastRelease, parts }, index) =>
-      (button === 'continueStopped' || isLastRelease === true) &&
+    ({ button, parts }, index) =>
+      button === 'continueStopped' &&
       parts.length > 0 &&
       clicks.slice(0, index).some(({ isStopped }) => isStopped),
   );

@@ -110,10 +110,6 @@ export class Tab {
     return (await this.evaluate('busy')) === 0;
   }
 
-  async hasLastRelease(): Promise<boolean> {
-    return (await this.evaluate('isLastRelease')) === true;
-  }
-
   async reload(): Promise<void> {
     await this.#navigate('location.reload()');
   }

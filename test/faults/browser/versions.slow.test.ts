@@ -1,4 +1,4 @@
-// The pages, the gateway and the servers of 0.8.0, mixed with this tree's in every way. Each mix also opens what each other one has stored.
+// The pages, the gateway and the servers of 1.0.0, mixed with this tree's in every way. Each mix also opens what each other one has stored.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
@@ -17,19 +17,10 @@ const release = await builtRelease(lastRelease);
 const fromRelease = (file: string): Promise<unknown> =>
   import(pathToFileURL(join(release.root, 'dist/npm/rserpool/dist', file)).href);
 
-// 0.8.0 has each part twice: in `rserpool/rpc`, and at the root of the package.
-const pages = {
-  current: browser,
-  '0.8.0': (await fromRelease('rpc-browser.js')) as typeof browser,
-  '0.8.0 root': (await fromRelease('browser.js')) as typeof browser,
-};
-const libraries = {
-  current: rpc,
-  '0.8.0': (await fromRelease('rpc.js')) as typeof rpc,
-  '0.8.0 root': (await fromRelease('index.js')) as typeof rpc,
-};
-const handlers = { current: web, '0.8.0': (await fromRelease('rpc-handler.js')) as typeof web };
-const gateways = { current, '0.8.0': release };
+const pages = { current: browser, '1.0.0': (await fromRelease('rpc-browser.js')) as typeof browser };
+const libraries = { current: rpc, '1.0.0': (await fromRelease('bundle/rpc.js')) as typeof rpc };
+const handlers = { current: web, '1.0.0': (await fromRelease('bundle/rpc-handler.js')) as typeof web };
+const gateways = { current, '1.0.0': release };
 
 /** The keys that the bank has got, by visitor. */
 const charges = new Map<string, Set<string>>();
@@ -261,24 +252,56 @@ describe.each(named)('%s', (_, mix) => {
   });
 });
 
-test.each(fronts)(
-  'the id of a session fails at the %s, which has no store, and runs nothing',
-  async (front) => {
+test.each(named)(
+  'the id of a session fails without a store, and runs nothing: %s',
+  async (_, { connect, url }) => {
     const visitor = crypto.randomUUID();
-    const url = `http://127.0.0.1:${portOf(front)}/v1/calls/carts`;
-    const cart = browser.connect<ReturnType<typeof cartOf>>(url).session({ id: 'cart' });
-    expect(await outcomeOf(cart.pay(visitor))).toMatch(
-      front.startsWith('current') ? /^invalid-argument: .*'store'/ : /^old-server: .*named sessions/,
-    );
+    const cart = connect<ReturnType<typeof cartOf>>(url).session({ id: 'cart' });
+    expect(await outcomeOf(cart.pay(visitor))).toMatch(/^invalid-argument: .*'store'/);
     expect(charges.has(visitor)).toBe(false);
   },
 );
 
-test('a page of 0.8.0 is told that a handler with a store takes no token', async () => {
-  const store = { get: () => expect.unreachable(), set: () => expect.unreachable() };
-  const route = web.handler(cartOf(web), { ...options, pool: 'carts', store, owner: () => 'ann' });
-  const page = pages['0.8.0'].connect<ReturnType<typeof cartOf>>('http://localhost/carts', {
-    fetch: (url, init) => route(new Request(url, init)),
+describe.each(Object.entries(pages))('with a store, a %s page', (_, { connect }) => {
+  const versions = Object.keys(handlers) as (keyof typeof handlers)[];
+
+  /** Handlers of both versions with one store. @returns a function that loads a page at one of them */
+  function startHandlers() {
+    const entries = new Map<string, rpc.StoreEntry>();
+    const store: rpc.Store = {
+      get: (name) => Promise.resolve(entries.get(name)),
+      set(name, entry, expectedTag) {
+        const isWritten = (entries.get(name)?.tag ?? '') === expectedTag;
+        if (isWritten) entries.set(name, entry);
+        return Promise.resolve(isWritten);
+      },
+    };
+    return (version: keyof typeof handlers) => {
+      const entry = handlers[version];
+      const route = entry.handler(cartOf(entry), {
+        ...options,
+        pool: 'carts',
+        store,
+        owner: () => 'ann',
+        log: rpc.silent,
+      });
+      return connect<ReturnType<typeof cartOf>>('http://localhost/carts', {
+        fetch: (url, init) => route(new Request(url, init)),
+      });
+    };
+  }
+
+  test('continues a named session at the handlers of both versions in turn', async () => {
+    const [pageAt, visitor] = [startHandlers(), crypto.randomUUID()];
+    const counts = [];
+    for (const version of [...versions, ...versions])
+      counts.push(await pageAt(version).session({ id: 'cart' }).pay(visitor));
+    expect([counts, charges.get(visitor)?.size]).toEqual([[1, 2, 3, 4], 4]);
   });
-  expect(await outcomeOf(page.session().view())).toMatch(/^invalid-argument: .*only named sessions/);
+
+  test.each(versions)('is told that the %s handler takes no token', async (version) => {
+    expect(await outcomeOf(startHandlers()(version).session().view())).toMatch(
+      /^invalid-argument: .*only named sessions/,
+    );
+  });
 });

@@ -16,8 +16,7 @@ const commands = {
   'another runtime': [...(runtime?.split(' ') ?? []), program, library],
   'the last release': [process.execPath, program, libraryIn((await builtRelease(lastRelease)).root)],
 };
-const byIdentity = 'registrar registrar\nserver serve shop\nclient use shop\nstale use shop\n';
-const byNames = `dns registrar.shop.svc registrar
+const rules = `dns registrar.shop.svc registrar
 uri spiffe://example.org/sa/server serve shop
 uri spiffe://example.org/sa/* use shop
 `;
@@ -42,7 +41,6 @@ test.skipIf(lacks(missingProgram('openssl'))).for(pairs)(
       const kind = name === 'server' ? atServer : atOthers;
       const names = `subjectAltName=DNS:${name}.shop.svc,URI:spiffe://example.org/sa/${name}`;
       const first = site.certify(`/CN=${name}`, names, old.issuer);
-      const rules = kind === 'the last release' ? byIdentity : byNames;
       const link = name === 'stale' ? site.falseLink('old', 'new') : '';
       const folder = site.credential(
         name,
@@ -56,7 +54,6 @@ test.skipIf(lacks(missingProgram('openssl'))).for(pairs)(
       const peer = {
         name,
         child,
-        rules,
         first,
         second: site.certify(`/CN=${name}`, names, fresh.issuer),
         output: '',
@@ -74,7 +71,7 @@ test.skipIf(lacks(missingProgram('openssl'))).for(pairs)(
     const change = async (certificate: 'first' | 'second', ca: string): Promise<void> => {
       reloads++;
       for (const peer of [client, registrar, server]) {
-        site.credential(peer.name, peer[certificate], ca, `${peer.rules}newcomer use shop\n`);
+        site.credential(peer.name, peer[certificate], ca, `${rules}newcomer use shop\n`);
         await until(() => expect(peer.output.match(/files reloaded/g), peer.output).toHaveLength(reloads));
       }
     };

@@ -1,8 +1,8 @@
 // node client.mjs PORT: a web front end. It repeats nothing itself.
 import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';
+import { connect } from 'rserpool/rpc';
 
-const { connect } = await import(process.env.ENTRY_POINT);
 const [shop, carts] = ['shop', 'carts'].map((pool) => connect(pool, { timeoutMs: 60_000 }));
 
 async function buy({ by, method, order, count, token }) {

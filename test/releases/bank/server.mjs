@@ -1,5 +1,5 @@
 // node server.mjs BANK_URL POOL...: shops charge through the pool `payments`, which passes the idempotency key to the bank.
-const { connect, serve } = await import(process.env.ENTRY_POINT);
+import { connect, serve } from 'rserpool/rpc';
 
 const [bank, ...pools] = process.argv.slice(2);
 const payments = connect('payments', { timeoutMs: 60_000 });

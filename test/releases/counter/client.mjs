@@ -1,8 +1,8 @@
 // node client.mjs REGISTRAR...: counts until its input ends, and dies of any error or wrong answer.
 import { deepEqual, equal } from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { connect } from 'rserpool/rpc';
 
-const { connect } = await import(process.env.ENTRY_POINT);
 const registrars = process.argv.slice(2);
 const pools = ['counters', 'diaries', 'doublers'].map((pool) => connect(pool, { registrars }));
 const [counters, diaries, doublers] = pools;

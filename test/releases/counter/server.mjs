@@ -1,5 +1,5 @@
 // node server.mjs NAME REGISTRAR...
-const { serve } = await import(process.env.ENTRY_POINT);
+import { serve } from 'rserpool/rpc';
 
 const [name, ...registrars] = process.argv.slice(2);
 

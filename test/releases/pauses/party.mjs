@@ -26,7 +26,6 @@ if (role === 'server') {
     const session = client.session();
     sessions.set((await session.pay()).server, session);
   }
-  print({ event: 'connected' });
   for await (const _ of createInterface({ input: process.stdin })) {
     const calls = [...sessions].map(async ([home, session]) => [home, await session.pay().catch(String)]);
     print({ event: 'called', results: Object.fromEntries(await Promise.all(calls)) });

@@ -20,9 +20,9 @@ test.skipIf(lacks(whyNoNetworks(), missingProgram('curl')))(
     );
     await shell.start(`node '${command}' registrar --asap 127.0.0.1:3863 --enrp 127.0.0.1:0`);
     await shell.start('node servers.mjs');
-    await shell.start('rserpool gateway numbers orders --listen 8500 --transport sctp-udp');
+    await shell.start('rserpool gateway numbers orders --listen 8500');
     await shell.start(`node '${command}' register Gateways tcp:8500`);
-    await shell.start('rserpool proxy Gateways --listen 8000 --transport sctp-udp');
+    await shell.start('rserpool proxy Gateways --listen 8000');
     expect(await shell.run('curl -d 21 127.0.0.1:8000/v1/pools/numbers/double')).toBe('42');
     const add = async (session?: string) => {
       const body = JSON.stringify({ input: 2, session });

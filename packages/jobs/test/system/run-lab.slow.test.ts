@@ -1,4 +1,4 @@
-// `rserpool run` among other accounts, broken machines and processes of 0.8.0.
+// `rserpool run` among other accounts, broken machines and processes of 1.0.0.
 import { execFileSync, spawnSync } from 'node:child_process';
 import {
   chmodSync,
@@ -150,7 +150,7 @@ describe.skipIf(lacks(whyNoMounts))('in a lab', () => {
     }
   });
 
-  test('an element of 0.8.0 gets blocks, links and variables, and jobs with several slots', async () => {
+  test('an element of 1.0.0 gets blocks, links and variables, and jobs with several slots', async () => {
     await serve('Released', [], released);
     execFileSync('sh', ['-c', 'mkdir in; echo x >in/file; ln -s file in/link'], { cwd: root });
     const piped = run(

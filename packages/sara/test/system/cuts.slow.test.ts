@@ -121,7 +121,7 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft')))('a pair of dispat
   test.each([
     ['active', [released.command, undefined]],
     ['standby', [undefined, released.command]],
-  ])('survives a short cut and a kill with 0.8.0 as the %s one', async (_role, programs) => {
+  ])('survives a short cut and a kill with 1.0.0 as the %s one', async (_role, programs) => {
     const { site, active, standby, goesOn } = await startTalking('proxy', programs);
     cut(site, 'connection');
     await standby.line('still serves', 'stderr');

@@ -157,8 +157,8 @@ test('a drain has its subscribers subscribe again', async () => {
 });
 
 test.each([
-  ['0.8.0 to this tree', released.command, undefined],
-  ['this tree to 0.8.0', undefined, released.command],
+  ['1.0.0 to this tree', released.command, undefined],
+  ['this tree to 1.0.0', undefined, released.command],
 ])('a subscription, a refusal and an owed BYE go from %s', async (_way, from, to) => {
   const pool = await startPool();
   const { requests, answer, ask } = pool.server;
@@ -199,7 +199,7 @@ test.each([
   await expect.poll(again.heard, patiently).toMatch(/Event: dialog\r\n.*reason=deactivated/);
 });
 
-test("a browser's call goes to 0.8.0 and back, and can be hung up", async () => {
+test("a browser's call goes to 1.0.0 and back, and can be hung up", async () => {
   const pool = await startPool();
   const [port] = await freePorts(1);
   const options = `--handover-limit 60s --sip-ws-port ${port} --media-bypass --takeover-after 1`;
@@ -226,7 +226,7 @@ test("a browser's call goes to 0.8.0 and back, and can be hung up", async () => 
   await say({ method: 'BYE', toTag: 'ben', number: 2 });
 });
 
-test('registrations go from 0.8.0 to this tree and back', async () => {
+test('registrations go from 1.0.0 to this tree and back', async () => {
   const pool = await startPool();
   const limit = '--handover-limit 60s';
   let active = await pool.first(limit, released.command);

@@ -16,7 +16,7 @@ const viewer = `const rtp = require('dgram').createSocket('udp4').on('message', 
   s.once('data', (answer) => s.write('PLAY rtsp://${address}/camera RTSP/1.0\\r\\nCSeq: 2\\r\\n' + /Session: [^;\\r]+/.exec(answer) + '\\r\\n\\r\\n'));`;
 
 test.skipIf(isSkipped)(
-  'a stream goes on at a partner of 0.8.0, and back',
+  'a stream goes on at a partner of 1.0.0, and back',
   async () => {
     const site = await Site.start();
     await startRtspServer(site, 'keeps', '');

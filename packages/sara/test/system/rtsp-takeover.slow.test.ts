@@ -191,7 +191,7 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'setpriv')))(
       },
     );
 
-    test('in a pair with 0.8.0, only the dispatcher that serves counts and records sessions', async () => {
+    test('in a pair with 1.0.0, only the dispatcher that serves counts and records sessions', async () => {
       const site = await startSite();
       const records = (index: number): string => join(site.folder, `records-${index}`);
       const start = (index: 0 | 1, program?: string): CliProcess =>

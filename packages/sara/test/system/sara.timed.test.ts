@@ -63,7 +63,7 @@ test.skipIf(noSipp).each([
 });
 
 test.skipIf(noSipp)(
-  'twenty restarts in turn lose no call, the first ones from 0.8.0',
+  'twenty restarts in turn lose no call, the first ones from 1.0.0',
   async () => {
     const pool = await startPool();
     let active = pool.dispatcher(1, released?.command);
@@ -87,7 +87,7 @@ test.skipIf(noSipp)(
   300_000,
 );
 
-test.skipIf(noSipp)('0.8.0 takes the calls back', async () => {
+test.skipIf(noSipp)('1.0.0 takes the calls back', async () => {
   const pool = await startPool();
   const active = pool.dispatcher(1);
   await active.event('active');

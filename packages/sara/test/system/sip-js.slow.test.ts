@@ -88,8 +88,8 @@ describe.skipIf(lacks(missingProgram('nginx') ?? missingProgram('kamailio') ?? m
     });
 
     test.each([
-      ['0.8.0 to this tree', { active: released }],
-      ['this tree to 0.8.0', { standby: released }],
+      ['1.0.0 to this tree', { active: released }],
+      ['this tree to 1.0.0', { standby: released }],
     ])('a phone changes networks, and gets its BYE after a takeover from %s', async (_way, programs) => {
       const pool = await startKamailioPool(['--media-bypass'], programs);
       const [ann, ben] = await startCall(pool.ws, 'ann', 'ben');

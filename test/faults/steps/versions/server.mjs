@@ -1,13 +1,7 @@
-// server.mjs ENTRY REGISTRAR OUTSIDE: serves one checkout with sessions and without, by the entry point ENTRY.
-const [entry, registrar, outside] = process.argv.slice(2);
-const { CallError, serve } = await import(entry);
+// server.mjs REGISTRAR OUTSIDE: serves one checkout with sessions and without.
+import { CallError, serve } from 'rserpool/rpc';
 
-class CardDeclined extends CallError {
-  constructor(reason) {
-    super('declined', 'the card was declined');
-    this.reason = reason;
-  }
-}
+const [registrar, outside] = process.argv.slice(2);
 
 async function send(order, step, { key }) {
   const body = JSON.stringify({ order, step, key, pid: process.pid });
@@ -16,27 +10,23 @@ async function send(order, step, { key }) {
   return response.json();
 }
 
-/** These steps have outcomes that only `serve` from the root of 0.8.0 records. @returns why the card was declined */
+/** The outcome of this step is an error. @returns why the card was declined */
 async function tryCard(order, call) {
-  await call.step('notify', async (step) => {
-    await send(order, 'notify', step);
-    return { close: () => undefined };
-  });
   try {
     return await call.step('card', async (step) => {
       await send(order, 'card', step);
-      throw new CardDeclined('expired');
+      throw new CallError('declined', 'the card was declined', { data: 'expired' });
     });
   } catch (error) {
-    if (error instanceof CardDeclined) return error.reason;
+    if (error.code === 'declined') return error.data;
     throw error;
   }
 }
 
-async function checkOut({ order, triesCard }, call) {
+async function checkOut({ order }, call) {
   const act = (name) => call.step(name, (step) => send(order, name, step));
   const cents = await act('quote');
-  const declined = triesCard ? await tryCard(order, call) : 'no';
+  const declined = await tryCard(order, call);
   await act('charge');
   await act('ship');
   return { cents, declined };

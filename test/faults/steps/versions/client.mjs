@@ -1,7 +1,7 @@
-// client.mjs ENTRY: makes one call for each line of its input. A call with a `key` has no session.
+// client.mjs: makes one call for each line of its input. A call with a `key` has no session.
 import { createInterface } from 'node:readline';
+import { connect } from 'rserpool/rpc';
 
-const { connect } = await import(process.argv[2]);
 // The test counts every attempt, so a slow server must cause no failover. TCP reports a killed one at once.
 const options = { transport: 'tcp', timeoutMs: 300_000, silenceTimeoutMs: 300_000 };
 

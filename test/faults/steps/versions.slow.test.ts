@@ -1,4 +1,4 @@
-// Processes of this tree, and of both entry points of 0.8.0, continue each other's calls. An HTTP server without any of their code counts the effects.
+// Processes of this tree and of the last release continue each other's calls. An HTTP server without any of their code counts the effects.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { ServerResponse } from 'node:http';
@@ -12,12 +12,10 @@ import { Registrar, silent } from 'rserpool';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { cleanUp, current, project } from '../../releases/project.ts';
 
-const programs = new URL('entry-points', import.meta.url).href;
-const release = project(await builtRelease(lastRelease), programs);
+const programs = new URL('versions', import.meta.url).href;
 const installs = {
-  '0.8.0 rserpool': { folder: release, entry: 'rserpool' },
-  '0.8.0 rserpool/rpc': { folder: release, entry: 'rserpool/rpc' },
-  'this tree': { folder: project(current, programs), entry: 'rserpool/rpc' },
+  '1.0.0': project(await builtRelease(lastRelease), programs),
+  'this tree': project(current, programs),
 };
 type Kind = keyof typeof installs;
 const kinds = Object.keys(installs) as Kind[];
@@ -52,8 +50,7 @@ const registrars: Registrar[] = [];
 const clients = {} as Record<Kind, CliProcess>;
 
 function start(kind: Kind, program: string, ...args: string[]): CliProcess {
-  const { folder, entry } = installs[kind];
-  return new CliProcess([entry, ...args], { program: join(folder, program) });
+  return new CliProcess(args, { program: join(installs[kind], program) });
 }
 
 async function startRegistrar(): Promise<string> {
@@ -71,7 +68,7 @@ async function startServer(kind: Kind, registrar: string): Promise<CliProcess> {
 }
 
 interface Request {
-  readonly input: { readonly order: string; readonly triesCard?: boolean };
+  readonly input: { readonly order: string };
   readonly key?: string;
   readonly from?: unknown;
 }
@@ -83,8 +80,10 @@ function checkOut(kind: Kind, registrar: string, request: Request): Promise<Reco
   return client.event(event);
 }
 
+const steps = ['quote', 'card', 'charge', 'ship'];
+
 /** The first server has run every step, and the second only the last one again, with its key. */
-function expectContinued(order: string, steps: readonly string[], first: CliProcess, second: CliProcess) {
+function expectContinued(order: string, first: CliProcess, second: CliProcess) {
   const got = effectsOf(order);
   expect(
     got.map(({ step, pid }) => [step, pid]),
@@ -93,9 +92,6 @@ function expectContinued(order: string, steps: readonly string[], first: CliProc
   expect(got.at(-1)?.key, order).toBe(got.at(-2)?.key);
   expect(new Set(got.map(({ key }) => key)).size, order).toBe(steps.length);
 }
-
-const plainSteps = ['quote', 'charge', 'ship'];
-const cardSteps = ['quote', 'notify', 'card', 'charge', 'ship'];
 
 beforeAll(async () => {
   await once(outside.listen(0, '127.0.0.1'), 'listening');
@@ -111,30 +107,26 @@ afterAll(async () => {
 test.each(pairs)('a server of %s is killed in a step, and one of %s continues', async (killed, successor) => {
   const registrar = await startRegistrar();
   const first = await startServer(killed, registrar);
-  // The journals of `tryCard` have a placeholder and a subclass of CallError.
-  const variants = killed === '0.8.0 rserpool' ? [false, true] : [false];
   const calls = kinds.flatMap((client) =>
-    variants.flatMap((triesCard) =>
-      ['session', 'key'].map((scope) => {
-        const order = `${killed} to ${successor}, client ${client}, ${scope}, card ${triesCard}`;
-        faults.set(order, 'hang');
-        const request = { input: { order, triesCard }, ...(scope === 'key' && { key: order }) };
-        return { order, triesCard, scope, reply: checkOut(client, registrar, request) };
-      }),
-    ),
+    ['session', 'key'].map((scope) => {
+      const order = `${killed} to ${successor}, client ${client}, ${scope}`;
+      faults.set(order, 'hang');
+      const request = { input: { order }, ...(scope === 'key' && { key: order }) };
+      return { order, scope, reply: checkOut(client, registrar, request) };
+    }),
   );
   await until(() => calls.every(({ order }) => !faults.has(order)));
   const second = await startServer(successor, registrar);
   first.kill('SIGKILL');
 
-  for (const { order, triesCard, scope, reply } of calls) {
+  for (const { order, scope, reply } of calls) {
     const { result, message } = await reply;
     expect(result ?? message, order).toEqual({
       cents: priceOf(order),
-      declined: triesCard ? 'expired' : 'no',
+      declined: 'expired',
       ...(scope === 'session' && { number: 1 }),
     });
-    expectContinued(order, triesCard ? cardSteps : plainSteps, first, second);
+    expectContinued(order, first, second);
   }
   second.kill('SIGKILL');
 });
@@ -153,19 +145,18 @@ describe('with a pool of each kind', () => {
     'all others continue the tokens of a client of %s at a server of %s',
     async (client, server) => {
       const home = pools[server];
-      const triesCard = server === '0.8.0 rserpool';
       for (const [nextClient, nextServer] of pairs) {
         const order = `token of ${client} at ${server}, for ${nextClient} at ${nextServer}`;
-        const [input, away] = [{ order, triesCard }, pools[nextServer]];
+        const [input, away] = [{ order }, pools[nextServer]];
         faults.set(order, 'fail');
         const failed = await checkOut(client, home.registrar, { input });
         expect(failed, order).toMatchObject({ code: 'unfinished' });
 
         const resumed = await checkOut(nextClient, away.registrar, { input, from: failed['token'] });
         expect(resumed, order).toMatchObject({
-          result: { cents: priceOf(order), declined: triesCard ? 'expired' : 'no', number: 1 },
+          result: { cents: priceOf(order), declined: 'expired', number: 1 },
         });
-        expectContinued(order, triesCard ? cardSteps : plainSteps, home.server, away.server);
+        expectContinued(order, home.server, away.server);
 
         const back = { input: { order: `${order}, and back` }, from: resumed['token'] };
         expect(await checkOut(client, home.registrar, back), order).toMatchObject({ result: { number: 2 } });
@@ -176,34 +167,15 @@ describe('with a pool of each kind', () => {
   test.each(['token', 'key'])(
     'all clients and servers derive the same step keys from one %s',
     async (scope) => {
-      const { token } = await checkOut('0.8.0 rserpool', pools['0.8.0 rserpool'].registrar, {
+      const { token } = await checkOut('1.0.0', pools['1.0.0'].registrar, {
         input: { order: 'first' },
       });
       const order = `the same ${scope}`;
       const request = { input: { order }, ...(scope === 'key' ? { key: order } : { from: token }) };
       for (const [client, server] of pairs) await checkOut(client, pools[server].registrar, request);
       const keys = effectsOf(order).map(({ key }) => key);
-      expect(new Set(keys).size).toBe(plainSteps.length);
-      expect(keys).toEqual(pairs.flatMap(() => keys.slice(0, plainSteps.length)));
-    },
-  );
-
-  test.each(kinds)(
-    'this tree writes no placeholder for a client of %s, which resumes at a server that does',
-    async (client) => {
-      const input = { order: `rejected for ${client}`, triesCard: true };
-      const rejected = await checkOut(client, pools['this tree'].registrar, { input });
-      expect(rejected['code']).toBe('unfinished');
-      expect(rejected['message']).toContain("step 'notify'");
-
-      const resumed = await checkOut(client, pools['0.8.0 rserpool'].registrar, {
-        input,
-        from: rejected['token'],
-      });
-      expect(resumed).toMatchObject({ result: { cents: priceOf(input.order), declined: 'expired' } });
-      const got = effectsOf(input.order);
-      expect(got.map(({ step }) => step)).toEqual(['quote', 'notify', 'notify', 'card', 'charge', 'ship']);
-      expect(got[2]?.key).toBe(got[1]?.key);
+      expect(new Set(keys).size).toBe(steps.length);
+      expect(keys).toEqual(pairs.flatMap(() => keys.slice(0, steps.length)));
     },
   );
 });
