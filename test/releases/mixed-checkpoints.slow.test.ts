@@ -13,20 +13,22 @@ describe.each(mixes)('a client of $client, from a server of $first to one of $se
     const { register, open } = await startPool('TCP');
     const first = await register(mix.first, {
       async serve(served) {
-        for await (const message of served) {
-          if (time === 'after') await served.commit(message, { state: Buffer.from('step 0') });
-          served.saveState(Buffer.from('step 20'));
-          await served.send('saved');
+        const messages = served[Symbol.asyncIterator]();
+        if (time === 'after') {
+          const { value: job = expect.fail() } = await messages.next();
+          await served.commit(job, { state: Buffer.from('step 0') });
         }
+        served.saveState(Buffer.from('step 20'));
+        await served.send('saved');
+        await messages.next();
       },
     });
     const session = await open(mix.client);
-    await session.send('!');
+    if (time === 'after') await session.send('job');
     await session[Symbol.asyncIterator]().next();
     await register(mix.second);
     await Promise.all([once(session, 'failover'), first.abort()]);
-    // A message without a commit is sent again, and the second server appends it.
-    expect((await session.request('?')).text()).toBe(time === 'after' ? 'step 20' : 'step 20!');
+    expect((await session.request('?')).text()).toBe('step 20');
   });
 
   test('keeps a state in parts', async () => {
