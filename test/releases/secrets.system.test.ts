@@ -225,6 +225,9 @@ test.each([
 ])('an access file with the wildcards of 9547608f gives %s the roles %j', (name, roles) => {
   const rules = readAccessFile(join(import.meta.dirname, '9547608f/files/access.txt'));
   const peer = name.includes(':') ? { identity: 'pod', names: [name] } : name;
-  const allRoles = ['registrar', 'operate', 'serve', 'use'] as const;
-  expect(allRoles.filter((role) => rules.allows(peer, role, poolHandle('orders')))).toEqual(roles);
+  const allowed = [
+    ...(['registrar', 'operate'] as const).filter((role) => rules.allows(peer, role)),
+    ...(['serve', 'use'] as const).filter((role) => rules.allows(peer, role, poolHandle('orders'))),
+  ];
+  expect(allowed).toEqual(roles);
 });

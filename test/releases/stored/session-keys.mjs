@@ -114,7 +114,8 @@ const situations = {
   },
   'next key': {
     make: (wallet) => wallet.topUp(5),
-    read: (wallet) => wallet.topUp(2),
+    // Without a `key`, a call of a named session gets a random one.
+    read: (wallet, { kind }) => wallet.topUp(2, kind.startsWith('named') ? { key: 'next' } : {}),
   },
   answer: {
     isOnlyForNode: true,

@@ -38,15 +38,6 @@ function commitNotice(sample) {
   return { written, read: (hex) => read(hex).message.causes.map(wire.commitNoticeOfCause) };
 }
 
-/** What a client of 0.7 or 0.8 tells a closing server if it would discard the unread messages, and then gets a listener for them. */
-function withdrawnClosingAck() {
-  const written = [{ type: 'closing-ack', discardsUnread: true }, { type: 'closing-ack' }].map(
-    (ack) => notice(ack).written,
-  );
-  const { read } = notice({ type: 'closing-ack' });
-  return { written, read: (stored) => stored.flatMap(read) };
-}
-
 /** An answer in two messages, and the list that a client makes of them. */
 function answerInParts(lastExtent) {
   const response = { type: 'handle-resolution-response', poolHandle, subscribed: true, causes: [] };
@@ -186,7 +177,6 @@ await printSamples({
   'hello flag 2': notice(hello),
   'hello flags 2 and 4': notice({ ...hello, hasCookie: true }),
   'welcome flag 2': notice({ type: 'welcome', poolHandle, elementId, commits: true }),
-  'closing ack flag 1, and a second closing ack': withdrawnClosingAck(),
   'cause 0x8054': commitNotice(commit),
   'cause 0x8054 with a cookie': commitNotice({ ...commit, hasCookie: true }),
   'cause 0x8054 with a reply': commitNotice({ ...commit, hasReply: true }),
