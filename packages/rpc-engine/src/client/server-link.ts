@@ -266,7 +266,7 @@ export class ServerLink implements AssociationHandler {
     request: CallRequest,
     value?: EncodedValue,
     cookie?: Uint8Array,
-    onReleased?: Message['onReleased'],
+    onReleased?: (data: Uint8Array) => void,
   ): void {
     if (request.type === 'cancel') this.#recordCancel(request.id, request.timedOut === true);
     const hasRoom = travelsAsBulk(request, value)
