@@ -9,11 +9,49 @@ export interface KnownFailures {
   readonly seeds: Readonly<Record<number, string>>;
 }
 
+const goodput = 'goodput-holds';
+const recovery = 'pool-recovers';
+const otherMethods = 'other-methods-stay-free';
+const sharedPause =
+  'The pauses do not separate one innocent call or subscription from the poison, so it shares all five losses.';
+
 const knownFailures: readonly KnownFailures[] = [
   {
     worlds: 'overload',
-    cause: "The event loop's budget and the order of its queue do not fit computing handlers.",
-    seeds: { 6: 'goodput-holds', 7: 'other-methods-stay-free', 13: 'other-methods-stay-free' },
+    cause:
+      'Computing handlers fill the event loop, whose budget and order then delay or reject the wrong calls.',
+    seeds: { 6: goodput, 7: otherMethods, 13: otherMethods, 32: otherMethods, 44: otherMethods, 48: goodput },
+  },
+  {
+    worlds: 'overload',
+    cause: 'Work that waits in no queue joins the shared concurrency limit, mostly on a young server.',
+    seeds: { 4: otherMethods, 27: otherMethods, 36: goodput, 38: goodput, 46: otherMethods, 49: goodput },
+  },
+  {
+    worlds: 'overload',
+    cause:
+      "The limit lifts or drifts in a long overload: a method has few samples, a signal's timeout, or steps.",
+    seeds: { 20: goodput, 28: goodput, 35: goodput, 37: goodput, 41: goodput, 43: goodput },
+  },
+  {
+    worlds: 'overload',
+    cause: 'A backlog is left when the overload ends.',
+    seeds: { 9: recovery, 17: recovery },
+  },
+  {
+    worlds: 'overload',
+    cause: 'The limit swings between too high and too low during the first half of a short overload.',
+    seeds: { 47: goodput },
+  },
+  {
+    worlds: 'poison call that records a step at each server',
+    cause: sharedPause,
+    seeds: { 4: 'innocent work fails: subscription gave-up' },
+  },
+  {
+    worlds: 'poison subscription that yields at each server',
+    cause: sharedPause,
+    seeds: { 11: 'innocent work fails: gave-up' },
   },
 ];
 

@@ -8,20 +8,21 @@ import { PoisonedPool, endOf, readAll, retrying, watch } from './poisoned-pool.t
 function besideInnocents<Result>(pool: PoisonedPool, event: () => Promise<Result>, subscriptionCount = 300) {
   return pool.play(async () => {
     const { session } = pool.connect();
-    const failures: string[] = [];
+    const ends: string[] = [];
     const phase = { isOver: false };
     const subscriptions = Array.from({ length: subscriptionCount }, () => watch(readAll(session().events())));
     const callers = Array.from({ length: 30 }, async (_, index) => {
       await pool.sleep(index * 33);
-      while (!phase.isOver) failures.push(await endOf(session().work()));
+      while (!phase.isOver) ends.push(await endOf(session().work()));
     });
     await pool.sleep(2_000);
     const result = await event();
     phase.isOver = true;
     await Promise.all(callers);
     await pool.sleep(25_000); // longer than a pause and the wait for another server
-    failures.push(...subscriptions.map(({ end }) => end));
-    return { result, failures: failures.filter((end) => end !== 'done' && end !== 'open') };
+    const hasFailed = (end: string): boolean => end !== 'done' && end !== 'open';
+    const lost = subscriptions.filter(({ end }) => hasFailed(end)).map(({ end }) => `subscription ${end}`);
+    return { result, failures: [...ends.filter(hasFailed), ...lost] };
   });
 }
 
