@@ -226,3 +226,14 @@ test.each([
   expect(entries()).toMatchObject([{ status: 413 }]);
   expect(log).not.toHaveBeenCalledWith('warn', 'request refused', expect.anything());
 });
+
+test.each(['GET', 'PUT'])(
+  "timeouts above the limit of Node's timers cause no warning for a %s",
+  async (method) => {
+    using emitWarning = vi.spyOn(process, 'emitWarning');
+    const { url } = await proxyTo([await named('a')], { timeoutMs: 2 ** 31, bodyTimeoutMs: 2 ** 32 });
+    const response = await fetch(url, { method, body: method === 'PUT' ? 'x' : null });
+    expect(await response.text()).toBe('a');
+    expect(emitWarning).not.toHaveBeenCalled();
+  },
+);

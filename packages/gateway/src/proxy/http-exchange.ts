@@ -3,7 +3,7 @@ import type { Agent, ClientRequest, IncomingMessage, ServerResponse } from 'node
 import type { Socket } from 'node:net';
 import { RSerPoolError } from '@rserpool/pool';
 import { lossesText } from '@rserpool/pool-engine/internal';
-import { messageOf } from '@rserpool/runtime';
+import { maxTimerMs, messageOf } from '@rserpool/runtime';
 import { type Failure, isUnavailable } from '../engines/balancer.ts';
 import { idempotentMethods, RequestLosses, safeMethods } from '../engines/request-losses.ts';
 import type { Server } from '../engines/server.ts';
@@ -101,7 +101,7 @@ export class HttpExchange {
 
   #attempt(): void {
     const { request, headers, login, stickyKey, visit, onUpgrade } = this.#forwarding;
-    const { agent, pool, cookie, timeoutMs, bodyTimeoutMs = 0 } = this.#options;
+    const { agent, pool, cookie } = this.#options;
     const onPlaced = (server: Server): void => {
       this.#used.add(server.address);
       this.#losses?.onPlaced(server);
@@ -124,6 +124,8 @@ export class HttpExchange {
     this.#current = attempt;
     const onClose = (): void =>
       this.#failed(attempt, new Error('closed without a response'), attempt.reusedSocket);
+    const timeoutMs = Math.min(this.#options.timeoutMs, maxTimerMs);
+    const bodyTimeoutMs = Math.min(this.#options.bodyTimeoutMs ?? 0, maxTimerMs);
     let limitMs = hasBody(request) && bodyTimeoutMs > 0 ? bodyTimeoutMs : timeoutMs;
     attempt.setTimeout(limitMs, () => this.#timedOut(attempt, limitMs));
     let received: IncomingMessage | undefined;
