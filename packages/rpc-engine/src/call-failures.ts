@@ -120,3 +120,8 @@ export function abortedMidway(): CallFailure {
     done: 'perhaps',
   };
 }
+
+export function leftDuringReplay(method: string): CallFailure {
+  const message = `${method}: the reader left the stream while it was running again after a failover, so its changes to the state were not committed. Read the state, and repeat the change if needed.`;
+  return { ...abortedMidway(), message };
+}

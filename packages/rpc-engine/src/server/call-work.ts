@@ -1,4 +1,4 @@
-import { abortedMidway, callFailures } from '../call-failures.ts';
+import { callFailures, leftDuringReplay } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { streamWindow } from '../call-messages.ts';
 import type { AnswerDetails } from '../call-messages.ts';
@@ -202,7 +202,7 @@ export class CallWork {
     this.#noteEffect();
     const wasCancelledInReplay = this.#isCancelledInReplay;
     const isNew = this.progress.onItem(item, this.#isPaced, this.#call.departure === undefined);
-    if (typeof isNew === 'object') return wasCancelledInReplay ? abortedMidway() : isNew;
+    if (typeof isNew === 'object') return wasCancelledInReplay ? leftDuringReplay(this.#call.method) : isNew;
     if (isNew) this.#sendAfterJournal(item);
     return undefined;
   }
@@ -344,7 +344,7 @@ export class CallWork {
   }
 
   #commitNow(): CallFailure | undefined {
-    if (this.#isCancelledInReplay) return abortedMidway();
+    if (this.#isCancelledInReplay) return leftDuringReplay(this.#call.method);
     const { kept } = this.#session;
     const before = kept?.number;
     const unfinished = kept?.openCalls.unfinished;

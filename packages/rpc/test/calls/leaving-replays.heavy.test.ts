@@ -63,7 +63,9 @@ describe.each(['token', 'named'])('the Node client in a %s session', (kind) => {
     "gets 'withdrawn' for a break before item %i is repeated, if the handler %s",
     async (pauseAt, onCancel) => {
       const { counter, items } = await replaying(pauseAt, onCancel);
-      await expect(items.return?.()).rejects.toMatchObject({ code: 'withdrawn' });
+      const leaving = items.return?.();
+      await expect(leaving).rejects.toMatchObject({ code: 'withdrawn' });
+      await expect(leaving).rejects.toThrow(/^count: .* after a failover, so its changes .* not committed/);
       expect(await counter.view()).toBe(0);
     },
   );
