@@ -6,3 +6,8 @@ export function useSctp(): void {
   vi.stubEnv('RSERPOOL_LIFELINES', 'true');
   onTestFinished(() => void vi.stubEnv('RSERPOOL_LIFELINES', before));
 }
+
+/** The protocol of the processes that name no transport. */
+export function defaultProtocol(): 'sctp' | 'tcp' {
+  return process.env['RSERPOOL_LIFELINES'] === undefined ? 'tcp' : 'sctp';
+}

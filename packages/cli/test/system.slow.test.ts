@@ -372,7 +372,7 @@ test('a registrar that starts with the identifier of another one exits, and both
     ...['--peer', first.enrp],
   ]);
   expect(code).toBe(ExitCode.usage);
-  const at = first.enrp.replace('sctp://', '');
+  const at = new URL(first.enrp).host;
   expect(stderr).toContain(`the registrar at ${at} already uses the identifier 0x00000007`);
   expect(await first.process.event('identifier-taken')).toMatchObject({ registrarId: 7, leaving: false });
   first.process.kill('SIGTERM');

@@ -4,6 +4,7 @@ import type { ViewJson } from '@rserpool/live-page/view-json';
 import { PoolElement, type PoolElementOptions, Registrar, RSerPoolError, silent } from 'rserpool';
 import { connect, serve } from 'rserpool/rpc';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { defaultProtocol } from '../../../test/support/use-sctp.ts';
 import { runHere } from '../../cli/test/run-here.ts';
 import { stateJson } from '../../pool/src/http/state-json.ts';
 import { drainServers, listServers, resumeServers } from '../src/operations.ts';
@@ -67,9 +68,9 @@ test('dump prints the columns that the manual shows, and its counts and those of
     'registrar 0x000000a1: 1 pool, 2 servers (2 own), 0 peers; besides them 1 sick',
     '',
     'pool server policy home life address registers from',
-    'orders 0x00000001 round-robin 0x000000a1 (this) 300s tcp/ADDRESS sctp/ADDRESS',
-    'orders 0x00000002 round-robin 0x000000a1 (this) 300s tcp/ADDRESS sctp/ADDRESS',
-    'orders 0x00000003 round-robin 0x000000a1 (this) 300s tcp/ADDRESS sctp/ADDRESS',
+    `orders 0x00000001 round-robin 0x000000a1 (this) 300s tcp/ADDRESS ${defaultProtocol()}/ADDRESS`,
+    `orders 0x00000002 round-robin 0x000000a1 (this) 300s tcp/ADDRESS ${defaultProtocol()}/ADDRESS`,
+    `orders 0x00000003 round-robin 0x000000a1 (this) 300s tcp/ADDRESS ${defaultProtocol()}/ADDRESS`,
     '',
     'server host version state identity labels reason',
     '0x00000001 web-1 1.4 serving - - -',

@@ -1,6 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { type ComponentStatusReport, encodeComponentStatus } from '@rserpool/wire';
 import { afterAll, expect, test } from 'vitest';
+import { useSctp } from '../../../test/support/use-sctp.ts';
 import { receiveStatus } from '../src/index.ts';
 import { ExitCode } from '../../cli/src/exit-code.ts';
 import { CliProcess, endAll, startRegistrar } from '@rserpool/testkit/cli-process';
@@ -51,6 +52,7 @@ test('invalid datagrams are logged, and do not stop later reports', async () => 
 });
 
 test('the status monitor sees registrar and element come and go, and who is connected to whom', async () => {
+  useSctp();
   const monitor = new CliProcess(['status', '--listen', '127.0.0.1:0', '--json']);
   const { address } = JSON.parse(await monitor.line('"listening"', 'stderr')) as { address: string };
   const report = ['--status-server', address, '--status-interval', '100ms'];

@@ -26,7 +26,7 @@ describe.skipIf(lacks(missingLinux('util-linux'), missingProgram('script')))('in
       ['registrar', '--asap', '127.0.0.1:0', '--enrp', '127.0.0.1:0', '--until-stdin-ends'],
       inTerminal,
     );
-    const [asap = ''] = /sctp:\S+(?=;)/.exec(await registrar.line(' ready: ')) ?? [];
+    const [asap = ''] = /(?:tcp|sctp):\S+(?=;)/.exec(await registrar.line(' ready: ')) ?? [];
     const element = new CliProcess(['serve', 'echo', '--id', '0xe1', '--registrar', asap]);
     await registrar.line('EchoPool: 0x000000e1 joined at sctp/127.0.0.1:');
     element.kill('SIGTERM');

@@ -4,7 +4,10 @@ import { Lan, whyNoNetworks } from '@rserpool/testkit/lan';
 import type { Machine } from '@rserpool/testkit/lan';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { useSctp } from '../../../../test/support/use-sctp.ts';
+
+beforeEach(useSctp);
 
 const library = new URL('../../dist/index.js', import.meta.url).href;
 
