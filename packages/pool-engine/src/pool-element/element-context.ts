@@ -17,7 +17,7 @@ export type PoolElementEvent =
    * the same policy. Any other waits until its policy is changed (RFC 5352 section 3.1).
    */
   | { readonly type: 'rejected'; readonly causes: readonly ErrorCause[] }
-  /** Several registrations have failed in a row (MAX-REG-ATTEMPT), and the element keeps trying. `causes` is the last answer, if any. */
+  /** Several registrations have failed in a row (MAX-REG-ATTEMPT), or one through a registrar's policy module, and the element keeps trying. `causes` is the last answer, if any. */
   | {
       readonly type: 'registration-failing';
       readonly attempts: number;

@@ -395,13 +395,13 @@ export class Registration {
   }
 
   #countFailure(causes: readonly ErrorCause[]): void {
-    this.#failedAttempts++;
-    if (
-      this.#phase === 'stopped' ||
-      this.#failedAttempts !== this.#context.settings.maxRegistrationAttempts + 1
-    )
-      return;
-    this.#context.emit({ type: 'registration-failing', attempts: this.#failedAttempts, causes });
+    const attempts = ++this.#failedAttempts;
+    // A policy that throws only in `update` accepts the element at the next registrar, which restarts the count.
+    const isDue =
+      attempts === this.#context.settings.maxRegistrationAttempts + 1 ||
+      policyFailureIn(causes) !== undefined;
+    if (isDue && this.#phase !== 'stopped')
+      this.#context.emit({ type: 'registration-failing', attempts, causes });
   }
 
   #setTimer(delayMs: number, onExpiry: () => void): void {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { CauseCode } from '@rserpool/wire';
+import { policyFailureCause } from '../../src/policies/failure-cause.ts';
 import { AsapWorld, cause, FakeRegistrar, grant, reject } from '../registrar-hunt/asap-world.ts';
 import { testElement } from './test-element.ts';
 
@@ -85,6 +86,24 @@ describe('RFC 5352 section 3.1, rejected registration', () => {
     good.listen();
     world.until(() => engine.state.phase === 'registered', 10_000);
     expect(engine.state.home).toEqual(good.transport);
+  });
+
+  it("a failure of the registrar's policy is reported even if the next attempt succeeds", () => {
+    const world = new AsapWorld();
+    const registrar = new FakeRegistrar(world, 'a');
+    const { engine, events } = testElement(world, [registrar]);
+    engine.start();
+    world.until(() => engine.state.phase === 'registered', 1_000);
+    const causes = [policyFailureCause('mine')];
+    registrar.answer = (message) => {
+      registrar.answer = grant;
+      return grant(message).map((response) => ({ ...response, rejected: true, causes }));
+    };
+    world.clock.runFor(600_000);
+    expect(engine.state.phase).toBe('registered');
+    expect(events.filter(({ type }) => type === 'registration-failing')).toEqual([
+      { type: 'registration-failing', attempts: 1, causes },
+    ]);
   });
 
   it('lack of resources where no other registrar is: this one is asked again, ever less often', () => {

@@ -154,8 +154,9 @@ export class Registration {
         break;
       case 'registration-failing':
         if (event.causes.length > 0) this.#refusal = refusal(event.causes, state, pool);
-        if (this.#refusal?.code === ErrorCode.accessDenied || policyFailureIn(event.causes) !== undefined)
-          this.#network.host.log('error', 'registration refused', { text: this.#refusal?.text });
+        if (this.#refusal === undefined) break;
+        if (this.#refusal.code === ErrorCode.accessDenied || policyFailureIn(event.causes) !== undefined)
+          this.#logRejection(this.#refusal.text);
         break;
       case 'rejected': {
         const obstacle = refusal(event.causes, state, pool);
