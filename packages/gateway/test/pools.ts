@@ -10,8 +10,8 @@ import type { FollowOptions, Listener } from '../src/index.ts';
 export const host = '127.0.0.1';
 
 /** Listens until the test ends. @returns the port */
-export async function listen(server: Server): Promise<number> {
-  await once(server.listen(0, host), 'listening');
+export async function listen(server: Server, port = 0): Promise<number> {
+  await once(server.listen(port, host), 'listening');
   server.on('connection', (socket) => socket.on('error', () => undefined));
   onTestFinished(() => void server.close());
   return (server.address() as AddressInfo).port;

@@ -2,6 +2,7 @@ import { createHmac } from 'node:crypto';
 import { createServer } from 'node:http';
 import { until } from '@rserpool/testkit/until';
 import { PoolElement } from 'rserpool';
+import { freePorts } from '@rserpool/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { FollowedPool, parseSticky, startHttpProxy } from '../src/index.ts';
 import { ask } from './http-client.ts';
@@ -25,7 +26,8 @@ test('a client stays through failed requests, and moves for good when its server
     if (url === '/crash') socket.destroy();
     else response.writeHead(url === '/busy' ? 503 : 200).end('a');
   });
-  const port = await listen(own);
+  const [port = 0] = await freePorts(1);
+  await listen(own, port);
   const { url } = await proxyTo([port, await named('b')], { sticky });
   const visit = browser();
   const seen = [];

@@ -13,6 +13,9 @@ const withoutScheme = (address: string): string => address.replace(/^\w+:\/\//, 
 const protocolsOfPeers = ({ state }: Registrar): unknown[] =>
   state.peers.map(({ transport }) => transport?.protocol);
 
+/** Port 0 would give a UDP port whose number another test may be using for TCP. */
+const addressFreeForBoth = async (): Promise<string> => `127.0.0.1:${String(await freePorts(1))}`;
+
 function warningsIn(texts: unknown[]): Log {
   return (level, _, fields) => {
     if (level === 'warn') texts.push(fields?.['text']);
@@ -119,7 +122,7 @@ describe('a registrar', () => {
   test.each(['127.0.0.1', 'localhost'])(
     'loads the pools of a peer at %s that has only SCTP before it serves',
     async (host) => {
-      const first = await startRegistrar({ transport: 'sctp-udp' });
+      const first = await startRegistrar({ enrp: await addressFreeForBoth(), transport: 'sctp-udp' });
       await startElement([first], { serve: echo('a') });
       const timers = { initializationLimitMs: 60_000, maxTimeNoResponseMs: 60_000 };
       const second = await startRegistrar({
@@ -177,7 +180,8 @@ describe('a registrar', () => {
   });
 
   test('does not start with half of an address', async () => {
-    const asap = withoutScheme((await startRegistrar({ transport: 'sctp-udp' })).asapAddress);
+    const asap = await addressFreeForBoth();
+    await startRegistrar({ asap, transport: 'sctp-udp' });
     await expect(startRegistrar({ asap, log: silent })).rejects.toThrow(/listen-failed.*both TCP and UDP/);
   });
 });

@@ -12,7 +12,7 @@ test.each(['pool', 'shell'] as const)(
       onTestFinished(() => registrar.stop());
       return registrar;
     };
-    const first = await start('127.0.0.1:0');
+    const first = await start(`127.0.0.1:${String(await freePorts(1))}`);
     const user = { registrars: [first.asapAddress], retryDelayMs: 20, log: silent };
     const register = async (elementId: number): Promise<PoolElement> => {
       const element = await PoolElement.register({
