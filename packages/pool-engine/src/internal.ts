@@ -40,18 +40,13 @@ export { Operation } from './admission/operation.ts';
 export type { Patience, Wait } from './admission/operation.ts';
 export { SharedLimit, rangeOf } from './admission/shared-limit.ts';
 export { movingAverage } from './admission/recent-handlers.ts';
-export { LossReview, streamProgressMs, survivedText } from './session/losses/loss-review.ts';
-export { Quarantine, otherServerTimeoutMs } from './session/losses/quarantine.ts';
-export type { QuarantineOptions, QuarantineOwner } from './session/losses/quarantine.ts';
 export {
-  ServerLosses,
+  PoisonRule,
   defaultMaxDeliveryAttempts,
-  firstSuspectLoss,
   lossesText,
-  LossPauses,
-  pauseAfterLossMs,
-} from './session/losses/server-losses.ts';
-export type { LossCounts } from './session/losses/server-losses.ts';
+  otherServerTimeoutMs,
+} from './session/losses/poison-rule.ts';
+export type { LossCounts } from './session/losses/poison-rule.ts';
+export { Quarantine, streamProgressMs, survivedText } from './session/losses/quarantine.ts';
 export { SteadyClock } from './session/losses/steady-clock.ts';
-export { Survivors } from './session/losses/survivors.ts';
-export type { Survivor } from './session/losses/survivors.ts';
+export { firstSuspectLoss } from './session/losses/survivors.ts';

@@ -47,7 +47,7 @@ export const callMutations: readonly Mutation[] = [
   {
     name: 'suspects-do-not-pause',
     broken: 'a call that has lost two servers goes to the next one at once',
-    file: 'client/session-quarantine.ts',
+    file: 'client/call-quarantine.ts',
     from: 'if (suspicion === undefined) return true;',
     to: 'if (suspicion === undefined || call.losses > 0) return true;',
   },
@@ -55,7 +55,7 @@ export const callMutations: readonly Mutation[] = [
     name: 'no-server-spared',
     broken: 'a call that has lost two servers may go to the last survivor',
     file: 'client/pending-call.ts',
-    from: 'return this.#serverLosses?.quarantine.spared;',
+    from: 'return this.#serverLosses?.rule.spared;',
     to: 'return undefined;',
   },
   {

@@ -1,4 +1,4 @@
-import { defaultMaxDeliveryAttempts, ServerLosses } from '@rserpool/pool-engine/internal';
+import { defaultMaxDeliveryAttempts, PoisonRule } from '@rserpool/pool-engine/internal';
 import type { Server } from './server.ts';
 
 /** RFC 9110 section 9.2.1. */
@@ -14,13 +14,13 @@ export const idempotentMethods = [...safeMethods, 'PUT', 'DELETE'];
  * request goes to the same server again, on a new connection. Only if that server is gone does the first attempt count as a loss.
  */
 export class RequestLosses {
-  readonly #losses = new ServerLosses();
+  readonly #rule = PoisonRule.withoutPauses();
   #failures = 0;
   #doubted: Server | undefined;
 
   /** The addresses of the lost servers. */
   get servers(): readonly string[] {
-    return this.#losses.servers;
+    return this.#rule.serverNames;
   }
 
   /** The server that the next attempt has to try first. */
@@ -29,7 +29,7 @@ export class RequestLosses {
   }
 
   get hasGivenUp(): boolean {
-    return this.#losses.isSuspect;
+    return this.#rule.isExhausted;
   }
 
   /** Failures that are no losses have a bound too. */
@@ -40,7 +40,7 @@ export class RequestLosses {
   /** A server has ended a new connection, broken off its response, or timed out. */
   onLoss({ address }: Server): void {
     this.#failures++;
-    this.#losses.onLoss(address);
+    this.#rule.onLoss({ serverName: address });
   }
 
   /** A kept-alive connection has ended without a response. Repeats use new connections, so this can only be the first failure. */
@@ -58,6 +58,7 @@ export class RequestLosses {
   onPlaced({ address }: Server): void {
     const doubted = this.#doubted;
     this.#doubted = undefined;
-    if (doubted !== undefined && doubted.address !== address) this.#losses.onLoss(doubted.address);
+    if (doubted !== undefined && doubted.address !== address)
+      this.#rule.onLoss({ serverName: doubted.address });
   }
 }

@@ -1,4 +1,4 @@
-import { defaultMaxDeliveryAttempts, ServerLosses } from '@rserpool/pool-engine/internal';
+import { defaultMaxDeliveryAttempts } from '@rserpool/pool-engine/internal';
 import type { ReturnPattern } from './globs.ts';
 import type { JobValues } from './command-template.ts';
 import { LostJobs } from './lost-jobs.ts';
@@ -101,10 +101,9 @@ export interface QueueOptions {
   readonly memory?: Limit | undefined;
 }
 
-/** What has gone wrong with a job: failures of its program, losses of machines, and how often it exceeded its limits. */
+/** What has gone wrong with a job: failures of its program or its machines, and how often it exceeded its limits. */
 interface Troubles {
   failures: number;
-  readonly losses: ServerLosses;
   /** Attempts that a living machine has spoilt, as with a missing program. They have the same limit as losses. */
   machineFaults: number;
   interruptions: number;
@@ -195,7 +194,7 @@ export class JobQueue {
   }
 
   lossesOf(job: Job): number {
-    return this.#troubles.get(job)?.losses.recent ?? 0;
+    return this.#lost.lossesOf(job);
   }
 
   hasJobFor(machine: number): boolean {
@@ -285,7 +284,6 @@ export class JobQueue {
   ): boolean {
     const troubles: Troubles = this.#troubles.get(job) ?? {
       failures: 0,
-      losses: new ServerLosses(),
       machineFaults: 0,
       interruptions: 0,
       time: 0,
@@ -293,7 +291,7 @@ export class JobQueue {
       dislikes: new Map(),
     };
     this.#troubles.set(job, troubles);
-    const { dislikes, losses } = troubles;
+    const { dislikes } = troubles;
     switch (outcome) {
       case 'returned':
         return !wasCutShort || ++troubles.interruptions < maxInterruptions;
@@ -302,9 +300,7 @@ export class JobQueue {
       case 'lost':
         dislikes.set(machine, isSuspect ? 2 : 1);
         if (isBroken) return ++troubles.machineFaults < defaultMaxDeliveryAttempts;
-        losses.onLoss();
-        this.#lost.onLoss(job, machine, losses);
-        return losses.recent < defaultMaxDeliveryAttempts;
+        return this.#lost.onLoss(job, machine);
       case 'failed': {
         dislikes.set(machine, isSuspect ? 2 : 1);
         const isFree = isSuspect && this.#machines.usable().some((other) => dislikes.get(other) !== 2);

@@ -1,5 +1,4 @@
-import { otherServerTimeoutMs, pauseAfterLossMs, Survivors } from '@rserpool/pool-engine/internal';
-import type { ServerLosses } from '@rserpool/pool-engine/internal';
+import { defaultMaxDeliveryAttempts, otherServerTimeoutMs, PoisonRule } from '@rserpool/pool-engine/internal';
 
 /** What the placement of lost jobs needs from its run. */
 export interface Surroundings {
@@ -12,10 +11,8 @@ export interface Surroundings {
 
 /** A job that has lost a machine, and is not over. */
 interface LostJob {
-  readonly survivors: Survivors;
-  /** It has lost two machines, and so may be what kills them. */
-  isSuspect: boolean;
-  pauseEndsAtMs: number;
+  readonly rule: PoisonRule;
+  readonly pauseEndsAtMs: number;
   /** The machine that takes no further jobs, so that this one can run there alone. */
   reserved: number | undefined;
   /** Since when the spared machine has been the only one that works. */
@@ -23,8 +20,8 @@ interface LostJob {
 }
 
 /**
- * Says where and when a job may run that has lost a machine. It runs alone there, so that a further loss blames no neighbour. From its
- * second loss on, it also pauses, and stays off one machine that has outlived two of its losses.
+ * Says where and when a job may run that has lost a machine. It runs alone there, so that a further loss blames no neighbour. Its
+ * {@link PoisonRule} adds pauses and the spared machine.
  *
  * Other machines may be busy for hours. So the time limit for finding one runs only while there is none but the spared one.
  */
@@ -45,20 +42,22 @@ export class LostJobs<Job> {
   }
 
   isSuspect(job: Job): boolean {
-    return this.#jobs.get(job)?.isSuspect === true;
+    return this.#jobs.get(job)?.rule.isSuspect === true;
   }
 
-  /** @param losses including this one */
-  onLoss(job: Job, machine: number, losses: ServerLosses): void {
-    const survivors = this.#jobs.get(job)?.survivors ?? new Survivors();
-    survivors.addLoss(machine, new Set(this.#around.working()));
-    this.#jobs.set(job, {
-      survivors,
-      isSuspect: losses.isSuspect,
-      pauseEndsAtMs: this.#around.nowMs() + pauseAfterLossMs(losses.recent, this.#around.random()),
-      reserved: undefined,
-      strandedAtMs: undefined,
-    });
+  lossesOf(job: Job): number {
+    return this.#jobs.get(job)?.rule.recent ?? 0;
+  }
+
+  /** @returns whether the job may run again */
+  onLoss(job: Job, machine: number): boolean {
+    const around = this.#around;
+    const options = { maxDeliveryAttempts: defaultMaxDeliveryAttempts, random: () => around.random() };
+    const rule = this.#jobs.get(job)?.rule ?? new PoisonRule(options);
+    const pauseMs = rule.onLoss({ servers: { lostId: machine, runningIds: new Set(around.working()) } });
+    const pauseEndsAtMs = around.nowMs() + pauseMs;
+    this.#jobs.set(job, { rule, pauseEndsAtMs, reserved: undefined, strandedAtMs: undefined });
+    return !rule.isExhausted;
   }
 
   onStart(job: Job, machine: number): void {
@@ -101,10 +100,8 @@ export class LostJobs<Job> {
 
   /** A machine that was out of reach for a moment is still spared when it asks for a job. */
   spares(job: Job, machine: number): boolean {
-    const lost = this.#jobs.get(job);
-    return (
-      lost?.isSuspect === true && lost.survivors.sparedOf([...this.#around.working(), machine]) === machine
-    );
+    const rule = this.#jobs.get(job)?.rule;
+    return rule?.isSuspect === true && rule.sparedOf([...this.#around.working(), machine]) === machine;
   }
 
   isLastMachine(machine: number): boolean {

@@ -1,7 +1,7 @@
 import type { PoolHandle, Profile } from '@rserpool/wire';
 import type { Host } from '../port/host.ts';
 import { maxCookieBytes } from './cookies/cookie-seal.ts';
-import { defaultMaxDeliveryAttempts } from './losses/server-losses.ts';
+import { defaultMaxDeliveryAttempts } from './losses/poison-rule.ts';
 import type { ElementConnector } from './search/element-connection.ts';
 import type { ElementSelector } from './search/element-selector.ts';
 

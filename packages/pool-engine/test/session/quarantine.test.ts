@@ -2,10 +2,11 @@ import { expect, test } from 'vitest';
 import { VirtualClock, VirtualHost } from '@rserpool/virtual-network';
 import { poolHandle } from '@rserpool/wire';
 import type { Ranking, SelectedElement } from '../../src/index.ts';
-import { Quarantine, ServerLosses } from '../../src/internal.ts';
+import { Quarantine } from '../../src/internal.ts';
+import type { LossCounts } from '../../src/internal.ts';
 
 /** Work in a pool whose registrar lists these servers, and whose client has them in its cache. */
-function workIn(servers: number[]) {
+function workIn(servers: number[], from?: LossCounts) {
   const clock = new VirtualClock(1);
   const host = new VirtualHost(clock, 'client');
   const pool = { listed: servers, cached: servers, failed: new Set<number>(), lookups: 0, answerMs: 1 };
@@ -19,25 +20,28 @@ function workIn(servers: number[]) {
       });
     },
   };
-  const losses = new ServerLosses();
-  const quarantine = new Quarantine({ host, selector, poolHandle: poolHandle('Pool') }, losses);
+  const options = { host, selector, poolHandle: poolHandle('Pool'), maxDeliveryAttempts: 5 };
+  const quarantine = new Quarantine(options, from);
   const events: string[] = [];
   const lose = (lostId: number | undefined, listed: number[]): void => {
     pool.listed = listed;
-    losses.onLoss();
-    quarantine.onLoss(lostId);
+    quarantine.onLoss({
+      elementId: lostId ?? 1,
+      serverName: `${lostId}`,
+      kind: lostId ? 'crash' : 'exception',
+    });
     clock.runFor(2);
   };
   const hold = () =>
     quarantine.hold({
-      onPauseEnded: () => events.push(`spares ${quarantine.spared}`),
+      onPauseEnded: () => events.push(`spares ${quarantine.rule.spared}`),
       onNoOtherServer: () => events.push('gives up'),
     });
   const eventsAfter = (durationMs: number): string[] => {
     clock.runFor(durationMs);
     return events.splice(0);
   };
-  return { clock, pool, losses, quarantine, lose, hold, eventsAfter };
+  return { clock, pool, quarantine, lose, hold, eventsAfter };
 }
 
 test('a survivor is spared although the cache did not have it at the first loss', () => {
@@ -54,12 +58,13 @@ test.each([
   [1, 'spares undefined'],
   [2, 'spares 7'],
 ])('a survivor of %i losses at another client: %s', (outlived, event) => {
-  const { losses, quarantine, hold, eventsAfter } = workIn([7]);
-  losses.onLoss();
-  losses.onLoss();
-  quarantine.inherit({ elementId: 7, outlived });
+  const from = { total: 2, recent: 2, carriedMs: 0, survivor: { elementId: 7, outlived } };
+  const { quarantine, hold, eventsAfter } = workIn([7], from);
   hold();
-  expect([eventsAfter(2_100), quarantine.survivor]).toEqual([[event], { elementId: 7, outlived }]);
+  expect([eventsAfter(2_100), quarantine.rule.counts.survivor]).toEqual([
+    [event],
+    { elementId: 7, outlived },
+  ]);
 });
 
 test('after a pause, the survivor with the lowest identifier is spared, until the work gives up', () => {
@@ -70,7 +75,7 @@ test('after a pause, the survivor with the lowest identifier is spared, until th
   expect(eventsAfter(490)).toEqual([]);
   expect(eventsAfter(14_900)).toEqual(['spares 7']);
   expect(eventsAfter(2_000)).toEqual(['gives up']);
-  expect(quarantine.spared).toBe(7);
+  expect(quarantine.rule.spared).toBe(7);
 });
 
 test.each([
@@ -131,7 +136,7 @@ test('work does not give up if the spared server has gone too', () => {
   hold();
   expect(eventsAfter(2_100)).toEqual(['spares 3']);
   pool.listed = [];
-  expect([eventsAfter(60_000), quarantine.spared]).toEqual([[], undefined]);
+  expect([eventsAfter(60_000), quarantine.rule.spared]).toEqual([[], undefined]);
 });
 
 test('servers that only throw cause a pause, but no lookup and no spared server', () => {
@@ -155,14 +160,14 @@ test('a further hold waits only for the rest of the pause, and a cancelled one i
 });
 
 test('a minute of service ends the quarantine, and earlier losses no longer rank the servers', () => {
-  const { pool, losses, quarantine, lose, hold, eventsAfter } = workIn([1, 2, 9]);
+  const { pool, quarantine, lose, hold, eventsAfter } = workIn([1, 2, 9]);
   lose(1, [2, 9]);
   lose(2, [9]);
   const first = hold();
   expect(eventsAfter(2_100)).toEqual(['spares 9']);
   first.cancel();
-  losses.onCarried(60_000);
-  expect(quarantine.spared).toBeUndefined();
+  quarantine.rule.onCarried(60_000);
+  expect(quarantine.rule.spared).toBeUndefined();
   pool.cached = [3, 4, 5, 6, 9];
   for (const lostId of [3, 4, 5]) lose(lostId, [6, 9]);
   hold();

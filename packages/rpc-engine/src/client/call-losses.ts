@@ -1,7 +1,7 @@
-import { LossReview, Quarantine, ServerLosses } from '@rserpool/pool-engine/internal';
+import { Quarantine } from '@rserpool/pool-engine/internal';
+import type { LossCounts } from '@rserpool/pool-engine/internal';
 import { serverName } from '@rserpool/wire';
 import type { CallFailure } from '../call-failures.ts';
-import type { PageLosses } from './call-order.ts';
 import type { ClientParts } from './client-parts.ts';
 import type { ServerLink } from './server-link.ts';
 
@@ -15,9 +15,7 @@ type Client = Pick<ClientParts, 'options' | 'lossReports'>;
 
 /** The servers that a call has lost, and what follows from that. All tries that hooks make of the call share it. */
 export class CallLosses {
-  readonly counts: ServerLosses;
   readonly quarantine: Quarantine;
-  readonly review: LossReview;
   readonly #client: Client;
   #lostAtMs = -Infinity;
   /** Undefined until a server is lost at this client. */
@@ -25,13 +23,14 @@ export class CallLosses {
   #failure: CallFailure | undefined;
 
   /** @param from what the earlier runs of a browser's call have lost */
-  constructor(client: Client, from?: PageLosses) {
+  constructor(client: Client, maxDeliveryAttempts: number, from?: LossCounts) {
     this.#client = client;
-    this.counts = new ServerLosses(from);
-    this.quarantine = new Quarantine(client.options, this.counts);
-    this.review = new LossReview({ ...client.options, hasCommits: false }, this.counts, this.quarantine);
-    if (from?.survivor !== undefined) this.quarantine.inherit(from.survivor);
-    if (this.counts.recent > 0) this.#lostAtMs = client.options.host.nowMs();
+    this.quarantine = new Quarantine({ ...client.options, maxDeliveryAttempts, hasCommits: false }, from);
+    if (this.rule.recent > 0) this.#lostAtMs = client.options.host.nowMs();
+  }
+
+  get rule(): Quarantine['rule'] {
+    return this.quarantine.rule;
   }
 
   /**
@@ -39,7 +38,7 @@ export class CallLosses {
    * the call could go to a server that a culprit has just killed, and lose it without having run there.
    */
   get resumesAtMs(): number {
-    return this.counts.isSuspect ? Math.max(this.#lostAtMs, this.quarantine.pauseEndsAtMs) : this.#lostAtMs;
+    return this.rule.isSuspect ? Math.max(this.#lostAtMs, this.quarantine.pauseEndsAtMs) : this.#lostAtMs;
   }
 
   /** Defined once a try has failed with `gave-up`. Further ones fail in the same way. */
@@ -47,24 +46,21 @@ export class CallLosses {
     return this.#failure;
   }
 
-  onLoss(link: ServerLink, method: string, visit: Visit, maxDeliveryAttempts: number): void {
+  onLoss(link: ServerLink, method: string, visit: Visit): void {
     const { options, lossReports } = this.#client;
     const { element } = link;
     const name = serverName(element.elementId, link.welcome?.hostName);
     this.#lostAtMs = options.host.nowMs();
     this.#lastLost = link;
-    this.counts.onLoss(name);
-    if (this.counts.recent < maxDeliveryAttempts) {
-      this.quarantine.onLoss(element.elementId);
-      this.review.onLoss({ ...visit, element, serverName: name });
-    }
+    const doubt = { ...visit, element };
+    this.quarantine.onLoss({ elementId: element.elementId, serverName: name, kind: 'crash', doubt });
     lossReports.onLoss(link, method);
-    if (this.counts.deservesWarning(maxDeliveryAttempts)) lossReports.warn(link, method, this.counts);
+    if (this.rule.deservesWarning) lossReports.warn(link, method, this.rule);
   }
 
   onGivenUp(method: string, failure: CallFailure): void {
     if (this.#failure === undefined && this.#lastLost !== undefined)
-      this.#client.lossReports.onGivenUp(this.#lastLost, method, this.counts);
+      this.#client.lossReports.onGivenUp(this.#lastLost, method, this.rule);
     this.#failure = failure;
   }
 }

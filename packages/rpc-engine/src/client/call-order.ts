@@ -1,6 +1,6 @@
 // What an application and the client's engine tell each other of a call.
 import type { FailoverReason, SessionElement } from '@rserpool/pool-engine';
-import type { ExecutionContext, LossCounts, Survivor } from '@rserpool/pool-engine/internal';
+import type { ExecutionContext, LossCounts } from '@rserpool/pool-engine/internal';
 import type { CallFailure } from '../call-failures.ts';
 import type { CallMeta, PageRouting, StepStatus } from '../call-messages.ts';
 import type { NamedHead, Verdict } from '../named/named-protocol.ts';
@@ -27,7 +27,7 @@ export interface CallOrder {
   readonly isDeadlineExplicit?: boolean;
   /** The application has given a signal, so it may have much less time than the deadline says. */
   readonly hasSignal?: boolean;
-  /** The call fails when this many servers are lost during it, as `ServerLosses` counts. Default: the client's. */
+  /** The call fails when this many servers are lost during it, as `PoisonRule` counts. Default: the client's. */
   readonly maxDeliveryAttempts?: number | undefined;
   /** The property of the input that comes in parts; empty for the input itself. */
   readonly upload?: string | undefined;
@@ -46,7 +46,7 @@ export interface PageOrder {
   readonly isInterrupted?: boolean | undefined;
   readonly position: CallPosition;
   /** The servers that its earlier runs have lost. */
-  readonly losses?: PageLosses | undefined;
+  readonly losses?: LossCounts | undefined;
   /** The segments that it holds. With a state, they are also those of the saved session. */
   readonly journal: readonly Uint8Array[] | undefined;
   /** Its reader has left at that position, and the call has steps. */
@@ -119,12 +119,6 @@ export interface CallObserver {
   onPull?(): void;
   /** The last callback. */
   onEnd(outcome: CallOutcome): void;
-}
-
-/** The servers and relays that a browser's call has lost. */
-export interface PageLosses extends LossCounts {
-  /** The server that the call has to stay off once it has outlived two losses. Lost relays are not among those. */
-  readonly survivor?: Survivor | undefined;
 }
 
 /** What an application can do with its call, in any kind of session. One that cannot be a stream lacks the optional members. */

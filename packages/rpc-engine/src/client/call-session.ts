@@ -5,6 +5,7 @@ import { callFailures, failureOf, noAnswerText } from '../call-failures.ts';
 import { noStreamRoom, sealMethod } from '../call-messages.ts';
 import type { Answer, Away, Received } from '../call-messages.ts';
 import type { CallObserver, CallOrder, CallOutcome } from './call-order.ts';
+import { CallQuarantine } from './call-quarantine.ts';
 import { CallQueue } from './call-queue.ts';
 import type { ClientParts, Refusal } from './client-parts.ts';
 import { FullServers } from './full-servers.ts';
@@ -16,7 +17,6 @@ import type { CallOwner } from './pending-call.ts';
 import type { ServerLink } from './server-link.ts';
 import { suspicious } from './server-links.ts';
 import { ServerSearch } from './server-search.ts';
-import { SessionQuarantine } from './session-quarantine.ts';
 import { keysOfToken } from './token-keys.ts';
 import type { TokenKeys } from './token-keys.ts';
 
@@ -59,7 +59,7 @@ export class CallSession implements CallOwner {
   /** Lasts from the first selection until a server answers a call. */
   #search: ServerSearch | undefined;
   /** Undefined until one of its calls is a suspect. */
-  #quarantine: SessionQuarantine | undefined;
+  #quarantine: CallQuarantine | undefined;
 
   /** Some are at the server only in the phase `open`. */
   readonly #calls = new CallQueue();
@@ -267,7 +267,7 @@ export class CallSession implements CallOwner {
   /** @returns false if there is no unsent call, or if it has to wait */
   #advanceNext(current: PendingCall | undefined): boolean {
     if (this.#calls.next?.suspicion !== undefined)
-      (this.#quarantine ??= new SessionQuarantine(this.client, this, this.#calls)).reorder();
+      (this.#quarantine ??= new CallQuarantine(this.client, this, this.#calls)).reorder();
     const call = this.#calls.next;
     if (call === undefined) return false;
     if (call === current) return this.#advance(call);

@@ -1,11 +1,13 @@
 import { lossesText } from '@rserpool/pool-engine/internal';
-import type { ServerLosses } from '@rserpool/pool-engine/internal';
+import type { PoisonRule } from '@rserpool/pool-engine/internal';
 import { poolHandleText } from '@rserpool/wire';
 import type { CallClientOptions } from './client-options.ts';
 import type { ServerLink } from './server-link.ts';
 
 /** A gateway's callers choose the name. */
 const maxMethodLength = 200;
+
+type Losses = Pick<PoisonRule, 'total' | 'serverNames'>;
 
 /** What has happened to the calls of one method. */
 interface MethodLosses {
@@ -34,14 +36,14 @@ export class LossReports {
     this.#countsOf(lost, method).losses++;
   }
 
-  warn(lost: ServerLink, method: string, losses: ServerLosses): void {
+  warn(lost: ServerLink, method: string, losses: Losses): void {
     const advice =
       'That call, or another one at those servers, may crash or block them. Check their logs, and the network.';
     this.#log('servers lost during call', lost, method, losses, advice);
   }
 
   /** @param lost the last server that the call has lost */
-  onGivenUp(lost: ServerLink, method: string, losses: ServerLosses): void {
+  onGivenUp(lost: ServerLink, method: string, losses: Losses): void {
     const advice =
       "The call has failed with 'gave-up', since it may be what kills them. Check their logs, and the network.";
     this.#countsOf(lost, method).givenUp++;
@@ -55,7 +57,7 @@ export class LossReports {
     return counts;
   }
 
-  #log(event: string, lost: ServerLink, fullMethod: string, losses: ServerLosses, advice: string): void {
+  #log(event: string, lost: ServerLink, fullMethod: string, losses: Losses, advice: string): void {
     const method = fullMethod.slice(0, maxMethodLength);
     const warning = `${event}: ${method}`;
     const warnings = this.#warnings.get(lost) ?? new Set();
@@ -64,6 +66,6 @@ export class LossReports {
     const pool = poolHandleText(this.#options.poolHandle);
     // The console drops repeated texts, so this one has the names too.
     const text = `${lossesText(losses.total)} during a call of '${method}' in pool '${pool}'. ${advice}`;
-    this.#options.host.log('warn', event, { text, pool, method, servers: losses.servers.join(', ') });
+    this.#options.host.log('warn', event, { text, pool, method, servers: losses.serverNames.join(', ') });
   }
 }

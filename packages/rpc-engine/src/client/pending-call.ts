@@ -1,6 +1,6 @@
 import type { FailoverReason, Timer } from '@rserpool/pool-engine';
 import { defaultMaxDeliveryAttempts, streamProgressMs } from '@rserpool/pool-engine/internal';
-import type { LossCounts, Survivor } from '@rserpool/pool-engine/internal';
+import type { LossCounts } from '@rserpool/pool-engine/internal';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { renewalOf, sealMethod, streamWindow } from '../call-messages.ts';
@@ -150,7 +150,7 @@ export class PendingCall implements CallHandle {
     // An overlapping try that is still queued will be sent too. Only one may be the first attempt, or a `once` method would run twice.
     this.#attempts = repeats.#attempts + Number(repeats.#phase === 'queued');
     if (order.countsEarlierTry === true) this.#attempts++;
-    this.#serverLosses = repeats.#serverLosses ??= new CallLosses(session.client);
+    this.#serverLosses = repeats.#serverLosses ??= this.#newLosses();
     this.#items = repeats.#items;
     this.#resume = repeats.#resume;
     this.#taken = repeats.#taken;
@@ -215,13 +215,14 @@ export class PendingCall implements CallHandle {
 
   /** The servers that it has lost in a row. */
   get losses(): number {
-    return this.lossCounts?.recent ?? 0;
+    this.#countCarriedTime();
+    return this.#serverLosses?.rule.recent ?? 0;
   }
 
   /** Undefined until a server is lost. */
   get lossCounts(): LossCounts | undefined {
     this.#countCarriedTime();
-    const counts = this.#serverLosses?.counts;
+    const counts = this.#serverLosses?.rule.counts;
     return counts?.total === 0 ? undefined : counts;
   }
 
@@ -231,17 +232,12 @@ export class PendingCall implements CallHandle {
 
   /** Defined while it may be what kills its servers. */
   get suspicion(): CallLosses | undefined {
-    return this.#serverLosses?.counts.isSuspect === true ? this.#serverLosses : undefined;
-  }
-
-  /** The server that a later run of a browser's call must stay off. */
-  get survivor(): Survivor | undefined {
-    return this.#serverLosses?.quarantine.survivor;
+    return this.#serverLosses?.rule.isSuspect === true ? this.#serverLosses : undefined;
   }
 
   /** The server that it must stay off. */
   get spared(): number | undefined {
-    return this.#serverLosses?.quarantine.spared;
+    return this.#serverLosses?.rule.spared;
   }
 
   /** It is a stream in quarantine that has neither steps nor changes of the state, which later calls would have to follow. */
@@ -472,7 +468,7 @@ export class PendingCall implements CallHandle {
   /** Its server's answers no longer count. */
   detach(phase: 'queued' | 'ended'): void {
     // The minute of a stream adds up over drains.
-    if (phase === 'queued' && this.#isMeantToLast) this.#serverLosses ??= new CallLosses(this.session.client);
+    if (phase === 'queued' && this.#isMeantToLast) this.#serverLosses ??= this.#newLosses();
     this.#countCarriedTime();
     this.#link?.forgetCall(this.id);
     this.#link = this.#segmentsSent = undefined;
@@ -480,7 +476,7 @@ export class PendingCall implements CallHandle {
     this.#isStepStatusInherited = true;
     this.#phase = phase;
     if (phase === 'queued') this.#onStatus(noStatus);
-    else this.#serverLosses?.review.stop();
+    else this.#serverLosses?.quarantine.stop();
     this.#graceTimer?.cancel();
   }
 
@@ -540,22 +536,17 @@ export class PendingCall implements CallHandle {
 
   /** Its server has failed, perhaps through this call. */
   onServerFailed(link: ServerLink): void {
-    const losses = (this.#serverLosses ??= new CallLosses(this.session.client));
+    const losses = (this.#serverLosses ??= this.#newLosses());
     this.#countCarriedTime();
     this.#carriedUntilMs = link.heardAtMs;
     const hasLasted = this.session.client.options.host.nowMs() - this.sentAtMs >= streamProgressMs;
     const hasProgressed = this.hasProgressed || (this.#phase === 'streaming' && hasLasted);
-    losses.onLoss(
-      link,
-      this.method || 'save',
-      { givenAtMs: this.sentAtMs, hasProgressed },
-      this.#maxDeliveryAttempts,
-    );
+    losses.onLoss(link, this.method || 'save', { givenAtMs: this.sentAtMs, hasProgressed });
   }
 
   giveUp(
     failure = this.#serverLosses?.failure ??
-      tooManyLosses(this.order.method, this.#serverLosses?.review.survivedCount ?? 0),
+      tooManyLosses(this.order.method, this.#serverLosses?.quarantine.survivedCount ?? 0),
   ): void {
     this.#serverLosses?.onGivenUp(this.method || 'save', failure);
     this.fail(failure);
@@ -608,13 +599,15 @@ export class PendingCall implements CallHandle {
     return this.#phase === 'streaming' || this.hasProgressed;
   }
 
+  #newLosses(from?: LossCounts): CallLosses {
+    return new CallLosses(this.session.client, this.#maxDeliveryAttempts, from);
+  }
+
   /** The time for which a server was silent does not count. */
   #countCarriedTime(): void {
     if (this.#serverLosses === undefined || this.#link === undefined || !this.#isMeantToLast) return;
     const { heardAtMs } = this.#link;
-    this.#serverLosses.counts.onCarried(
-      Math.max(0, heardAtMs - Math.max(this.sentAtMs, this.#carriedUntilMs)),
-    );
+    this.#serverLosses.rule.onCarried(Math.max(0, heardAtMs - Math.max(this.sentAtMs, this.#carriedUntilMs)));
     this.#carriedUntilMs = heardAtMs;
   }
 
@@ -654,7 +647,7 @@ export class PendingCall implements CallHandle {
   #continueFor({ position, losses, journal, hasLeft, leftAfter, itemsRead }: PageOrder): void {
     const { attempts, items, checksum, resume } = position;
     this.journal = journal && new HeldJournal(journal);
-    this.#serverLosses = losses && new CallLosses(this.session.client, losses);
+    this.#serverLosses = losses && this.#newLosses(losses);
     this.#segmentsAtPage = journal?.length ?? 0;
     this.#itemsRead = itemsRead;
     this.#isCancelled = hasLeft;

@@ -1,5 +1,6 @@
 // What one try of a call in a named session passes on to the next, which may be at another holder.
-import type { CallPosition, PageLosses } from '../client/call-order.ts';
+import type { LossCounts } from '@rserpool/pool-engine/internal';
+import type { CallPosition } from '../client/call-order.ts';
 import type { CallCount } from './session-entry.ts';
 
 /** One try of a call, at one holder. */
@@ -24,7 +25,7 @@ export interface CallTry {
   /** The caller of a stream that this one's application is reading, perhaps at another holder. */
   readonly ownStream?: string | undefined;
   /** The servers that its earlier tries have lost. */
-  readonly losses?: PageLosses | undefined;
+  readonly losses?: LossCounts | undefined;
   /** Its caller has stopped it. `leftAt`: it is a stream without steps, and was left at the item after `position`, which has this checksum. */
   readonly stop?: { readonly items: number; readonly leftAt?: string | undefined } | undefined;
 }

@@ -1,7 +1,8 @@
+import type { LossCounts } from '@rserpool/pool-engine/internal';
 import { backOffMs, withJitterMs } from '@rserpool/pool-engine';
 import type { Timer } from '@rserpool/pool-engine';
 import { abortedMidway, callFailures, diverged } from '../call-failures.ts';
-import type { CallObserver, CallOrder, CallOutcome, CallPosition, PageLosses } from '../client/call-order.ts';
+import type { CallObserver, CallOrder, CallOutcome, CallPosition } from '../client/call-order.ts';
 import type { PendingCall } from '../client/pending-call.ts';
 import { graceMs } from '../server/client-link.ts';
 import { maxRememberedKeys } from '../server/finished-keys.ts';
@@ -99,10 +100,8 @@ export class NamedCall extends StoreCall implements RunOwner {
   }
 
   /** The servers that all its tries have lost. */
-  get losses(): PageLosses | undefined {
-    const { lossCounts, survivor } = this.#lastPending ?? {};
-    if (lossCounts === undefined) return this.#attempt.losses;
-    return { total: lossCounts.total, recent: lossCounts.recent, carriedMs: lossCounts.carriedMs, survivor };
+  get losses(): LossCounts | undefined {
+    return this.#lastPending?.lossCounts ?? this.#attempt.losses;
   }
 
   /** What this holder needs to try the call again, once this try has ended. */

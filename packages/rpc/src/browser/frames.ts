@@ -1,5 +1,5 @@
 // The frames that a relay sends to the browser client. On the wire, each is a flat JSON object without its `type`.
-import type { CallCount, MissedCalls, PageLosses, StepStatus } from '@rserpool/rpc-engine';
+import type { CallCount, MissedCalls, LossCounts, StepStatus } from '@rserpool/rpc-engine';
 
 export type Frame = UpdateFrame | NewSessionFrame | PauseFrame | MissFrame | OverloadedFrame;
 
@@ -93,7 +93,7 @@ interface StepsUpdate {
 
 interface LossUpdate {
   /** The servers that were lost during the call, for its error and its next request. Sent when the counts change. */
-  readonly losses?: PageLosses;
+  readonly losses?: LossCounts;
   /** The relay is shutting down. If the run breaks off from now on, that is neither a loss nor a cut-off. */
   readonly draining?: boolean;
 }

@@ -3,7 +3,6 @@ import type { StepStatus } from '@rserpool/rpc-engine';
 import { answerOf } from './call-answer.ts';
 import type { CallOutput } from './call-answer.ts';
 import { CallError, markUnfinished, messageOf } from './call-error.ts';
-import { CallLosses } from './call-losses.ts';
 import { CallRecord } from './call-record.ts';
 import { storedCallOf } from './call-target.ts';
 import type { CallSpec, Target } from './call-target.ts';
@@ -16,6 +15,7 @@ import type { AnyRecord } from './open-record.ts';
 import type { CallOptions } from './options.ts';
 import { PageSession } from './page-session.ts';
 import { notAStream } from './protocol.ts';
+import { RelayLosses } from './relay-losses.ts';
 import { RemoteRun } from './remote-run.ts';
 import { RequestFailure } from './request-failure.ts';
 import { RetryPolicy } from './retry-policy.ts';
@@ -66,7 +66,7 @@ export class PageCall implements CallOutput {
   #run: RemoteRun | undefined;
   /** Requests that may have reached a server. */
   #tries = 0;
-  readonly #losses = new CallLosses();
+  readonly #losses = new RelayLosses();
   /** No relay has heard yet that the call has lost one. */
   #hasLostRelay = false;
   /** The application reads the call as a stream. */

@@ -1,6 +1,6 @@
 // What a page and a relay, which is a gateway or a `handler`, tell each other (docs/reference/formats/calls.md). The page holds all that a call needs,
 // so any relay can continue it. Values are texts of core's codec.
-import type { CallCount, PageLosses } from '@rserpool/rpc-engine';
+import type { CallCount, LossCounts } from '@rserpool/rpc-engine';
 
 export const requestType = 'application/vnd.rserpool.call+json';
 /** One frame (frames.ts) in each event. Most proxies do not buffer this type. */
@@ -49,7 +49,7 @@ export interface PageRequest {
   readonly replaces?: string | undefined;
   /** An earlier run of this call was lost, so a server may have logged the call as unfinished. */
   readonly interrupted?: boolean | undefined;
-  readonly losses?: PageLosses | undefined;
+  readonly losses?: LossCounts | undefined;
   /** The last of those losses was the call's previous relay, which only the page knows. */
   readonly lostRelay?: boolean | undefined;
 }

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import { ServerLosses, callFailures } from '@rserpool/rpc-engine';
-import type { HolderParts, PageLosses } from '@rserpool/rpc-engine';
+import { callFailures, firstSuspectLoss } from '@rserpool/rpc-engine';
+import type { HolderParts, LossCounts } from '@rserpool/rpc-engine';
 import type { Lookup } from '../browser/protocol.ts';
 import { isSessionId } from '../named/store.ts';
 import { ApiError } from './api-error.ts';
@@ -187,9 +187,9 @@ function remember(names: Set<string>, name: string): void {
 function warnOfLostRelay(
   { name: pool, host }: RelayedPool,
   fullMethod: string,
-  losses: PageLosses | undefined,
+  losses: LossCounts | undefined,
 ): void {
-  if (losses === undefined || !new ServerLosses(losses).isSuspect) return;
+  if (losses === undefined || losses.recent < firstSuspectLoss) return;
   const method = fullMethod.slice(0, maxLoggedMethodLength);
   const text = `a browser reports that several servers were lost during a call of '${method}' in pool '${pool}'. That call, or another one at those servers, may crash or block them. Check their logs.`;
   host.log('warn', 'servers lost during call', { text, pool, method });

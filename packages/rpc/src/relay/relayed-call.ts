@@ -18,7 +18,7 @@ import type {
   CallOrder,
   CallOutcome,
   CallSession,
-  PageLosses,
+  LossCounts,
   PendingCall,
   SavedSession,
   StepStatus,
@@ -97,7 +97,7 @@ export class RelayedCall implements CallObserver, FrameSource, RelayedRun {
   #segments: number | undefined;
   /** The checksums of the stream's prefixes that the page has. */
   #prefixes: string | undefined;
-  #losses: PageLosses | undefined;
+  #losses: LossCounts | undefined;
   #isStream = false;
   /** The handler uses the state, so its items are void if that changes. */
   #isPaced = false;
@@ -392,15 +392,8 @@ export class RelayedCall implements CallObserver, FrameSource, RelayedRun {
 
   /** The page's next request continues the counts, so that `maxDeliveryAttempts` holds for the call and not only for this run. */
   #tellLosses(): void {
-    const counts = this.#pending?.lossCounts;
-    if (counts === undefined) return;
-    const losses = {
-      total: counts.total,
-      recent: counts.recent,
-      carriedMs: Math.floor(counts.carriedMs),
-      survivor: this.#pending?.survivor,
-    };
-    if (isDeepStrictEqual(losses, this.#losses)) return;
+    const losses = this.#pending?.lossCounts;
+    if (losses === undefined || isDeepStrictEqual(losses, this.#losses)) return;
     this.#losses = losses;
     this.writer.add({ losses });
   }

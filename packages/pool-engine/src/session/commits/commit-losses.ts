@@ -1,6 +1,6 @@
 import type { Host } from '../../port/host.ts';
-import { streamProgressMs } from '../losses/loss-review.ts';
-import { recoveryMs } from '../losses/server-losses.ts';
+import { recoveryMs } from '../losses/poison-rule.ts';
+import { streamProgressMs } from '../losses/quarantine.ts';
 import type { SessionQuarantine } from '../losses/session-quarantine.ts';
 import type { SessionElement } from '../search/element-connection.ts';
 import type { CommitLog } from './commit-log.ts';

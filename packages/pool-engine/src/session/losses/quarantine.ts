@@ -1,29 +1,43 @@
-import type { PoolHandle } from '@rserpool/wire';
-import type { Host, Timer } from '../../port/host.ts';
-import type { ElementSelector } from '../search/element-selector.ts';
-import { firstSuspectLoss, LossPauses } from './server-losses.ts';
-import type { LossCounts } from './server-losses.ts';
-import { Survivors } from './survivors.ts';
-import type { Survivor } from './survivors.ts';
+import type { Timer } from '../../port/host.ts';
+import type { SessionElement } from '../search/element-connection.ts';
+import { otherServerTimeoutMs, PoisonRule } from './poison-rule.ts';
+import type { LossCounts } from './poison-rule.ts';
+import { probeServer } from './server-probe.ts';
+import type { ProbeOptions } from './server-probe.ts';
 
-/** While a server is spared, another one has this long to take the work. Supervisors need less for a restart. */
-export const otherServerTimeoutMs = 15_000;
+/** A stream that a server has carried for this long has made progress, even if it is quiet. */
+export const streamProgressMs = 1_000;
 /** A list that comes later after a loss may name the replacement of the lost server, which has not outlived that loss. */
 const witnessTimeoutMs = 250;
 
-/** No server has this identifier. */
-const unknownId = 0;
 const nobody: ReadonlySet<number> = new Set();
 
-export interface QuarantineOptions {
-  readonly host: Host;
-  readonly selector: Pick<ElementSelector, 'listAll' | 'rankingOf'>;
-  readonly poolHandle: PoolHandle;
+export interface QuarantineOptions extends ProbeOptions {
+  readonly maxDeliveryAttempts: number;
 }
+
+export interface ServerLoss {
+  readonly elementId: number;
+  readonly serverName: string;
+  /** 'crash' also stands for silence and for a lost connection. After an 'exception', the server is still running. */
+  readonly kind: 'crash' | 'exception';
+  /** Set if only the connection may have failed, and the server can say so. */
+  readonly doubt?: Doubt | undefined;
+}
+
+interface Doubt {
+  readonly element: SessionElement;
+  /** When the server was given the work. */
+  readonly givenAtMs: number;
+  /** Whether the work has got on there. */
+  readonly hasProgressed: boolean;
+}
+
+type DoubtfulLoss = Doubt & Pick<ServerLoss, 'serverName'>;
 
 /** No callback is called inside {@link Quarantine.hold}. */
 export interface QuarantineOwner {
-  /** The pause is over. The work may go to any server but {@link Quarantine.spared}. */
+  /** The pause is over. The work may go to any server but the spared one. */
   onPauseEnded(): void;
   /** No server other than the spared one has taken the work in time, so it fails with `gave-up`. */
   onNoOtherServer(): void;
@@ -32,73 +46,63 @@ export interface QuarantineOwner {
 }
 
 /**
- * Keeps work that may kill its servers from emptying the pool. From its second loss in a row, the work pauses for a random time, and stays
- * off one server that has outlived at least two of those losses.
+ * Applies the {@link PoisonRule} for a message session or a call: it runs the timers, and collects the evidence.
  *
  * Its owner reports every loss with {@link onLoss}. While the work is a suspect, the owner calls {@link hold} whenever it needs another
- * server, also after a drain, and never sends the work to {@link spared}. Lost servers are not excluded, since only the connection to them
+ * server, also after a drain, and never sends the work to the spared one. Lost servers are not excluded, since only the connection to them
  * may have broken.
+ *
+ * A lost server has survived if it says that it has been running without a stall since before it got the work. One that has restarted, or
+ * that the work has blocked, cannot say so. Such a loss is taken back if the work has made progress there. Otherwise it still counts, so
+ * that work ends whose connection always breaks, but it is no reason to spare a server.
  */
 export class Quarantine {
   readonly #options: QuarantineOptions;
-  readonly #losses: Pick<LossCounts, 'recent'>;
-  #survivors = new Survivors();
+  readonly #rule: PoisonRule;
   #pauseEndsAtMs = -Infinity;
-  readonly #pauses = new LossPauses();
-  /** The servers that were known at the last loss. */
-  #known = nobody;
-  #spared: number | undefined;
   /** The lookup for the servers that were running at the last loss. */
   #witnessLookup: Timer | undefined;
+  readonly #doubtful = new Set<DoubtfulLoss>();
+  #probes: Timer[] = [];
+  #survivedCount = 0;
 
-  /** @param losses the work's count, which the owner keeps up to date */
-  constructor(options: QuarantineOptions, losses: Pick<LossCounts, 'recent'>) {
+  constructor(options: QuarantineOptions, from?: LossCounts) {
+    const { host, maxDeliveryAttempts } = options;
     this.#options = options;
-    this.#losses = losses;
+    this.#rule = new PoisonRule({ maxDeliveryAttempts, random: () => host.randomUint32() / 2 ** 32 }, from);
   }
 
-  /** The server that must not get the work. It is chosen when a pause ends, and is undefined once the count has started again. */
-  get spared(): number | undefined {
-    return this.#losses.recent >= firstSuspectLoss ? this.#spared : undefined;
-  }
-
-  /** The server that is spared, or is likely to be. Another client continues the work with {@link inherit}. */
-  get survivor(): Survivor | undefined {
-    return this.#survivors.oldestOf(this.#spared === undefined ? [...this.#known] : [this.#spared]);
-  }
-
-  /** Takes a server that has outlived the work's losses at another client. */
-  inherit({ elementId, outlived }: Survivor): void {
-    this.#known = new Set([elementId]);
-    for (let loss = 0; loss < Math.min(outlived, firstSuspectLoss); loss++)
-      this.#survivors.addLoss(unknownId, this.#known);
+  get rule(): Omit<PoisonRule, 'onLoss'> {
+    return this.#rule;
   }
 
   get pauseEndsAtMs(): number {
     return this.#pauseEndsAtMs;
   }
 
-  /**
-   * Call it after the loss has been counted.
-   * @param lostId undefined if the server has only thrown, so that no server is in danger
-   */
-  onLoss(lostId: number | undefined): void {
-    const { selector, poolHandle } = this.#options;
-    const { recent } = this.#losses;
-    this.#witnessLookup?.cancel();
-    if (recent >= firstSuspectLoss) this.#beginPause();
-    else this.#startAgain();
-    if (lostId === undefined || recent === 0) return;
-    if (lostId === this.#spared) this.#spared = undefined;
-    this.#known = selector.rankingOf?.(poolHandle)?.known ?? nobody;
-    this.#survivors.addLoss(lostId, this.#known);
-    this.#lookUpWitnesses();
+  /** How many of the losses in a row were survived, and count because the work has made no progress. */
+  get survivedCount(): number {
+    return this.#survivedCount;
   }
 
-  /** A lost server has turned out to be unharmed, so that loss is no reason to spare another one. */
-  onSurvived(lostId: number): void {
-    this.#survivors.removeLoss(lostId);
-    if (this.#spared !== undefined) this.#spared = this.#survivors.sparedOf([this.#spared]);
+  onLoss({ elementId, serverName, kind, doubt }: ServerLoss): void {
+    const { host, selector, poolHandle } = this.#options;
+    const rule = this.#rule;
+    const runningIds = selector.rankingOf?.(poolHandle)?.known ?? nobody;
+    const servers = kind === 'crash' ? { lostId: elementId, runningIds } : undefined;
+    this.#pauseEndsAtMs = host.nowMs() + rule.onLoss({ serverName, servers });
+    this.#witnessLookup?.cancel();
+    this.stop();
+    if (rule.isExhausted) return;
+    if (!rule.isSuspect) {
+      this.#doubtful.clear();
+      this.#survivedCount = 0;
+    }
+    if (rule.recent === 0) return;
+    if (kind === 'crash') this.#lookUpWitnesses();
+    if (doubt !== undefined) this.#doubtful.add({ ...doubt, serverName });
+    // An answer would change nothing for a first loss without progress.
+    if (rule.isSuspect || doubt?.hasProgressed === true) this.#askLostServers();
   }
 
   /**
@@ -114,11 +118,11 @@ export class Quarantine {
       steps.push(host.setTimer(delayMs, choose));
     };
     const onTimeout = (): void => {
-      if (this.spared === undefined) owner.onNothingSpared?.();
+      if (this.#rule.spared === undefined) owner.onNothingSpared?.();
       else owner.onNoOtherServer();
     };
     chooseAfter(Math.max(0, this.#pauseEndsAtMs - host.nowMs()), () => {
-      if (this.spared !== undefined) chooseAfter(otherServerTimeoutMs, onTimeout);
+      if (this.#rule.spared !== undefined) chooseAfter(otherServerTimeoutMs, onTimeout);
       owner.onPauseEnded();
     });
     return {
@@ -129,16 +133,26 @@ export class Quarantine {
     };
   }
 
-  #beginPause(): void {
-    const { host } = this.#options;
-    this.#pauseEndsAtMs =
-      host.nowMs() + this.#pauses.afterMs(this.#losses.recent, () => host.randomUint32() / 2 ** 32);
+  /** Cancels the probes. The next loss starts them again. */
+  stop(): void {
+    for (const probe of this.#probes) probe.cancel();
+    this.#probes = [];
   }
 
-  #startAgain(): void {
-    this.#survivors = new Survivors();
-    this.#pauseEndsAtMs = -Infinity;
-    this.#spared = undefined;
+  /** The servers of earlier losses are asked again, since the network may have healed. */
+  #askLostServers(): void {
+    this.#probes = Array.from(this.#doubtful, (loss) =>
+      probeServer(this.#options, loss.element, (steadySinceMs) => {
+        if (steadySinceMs <= loss.givenAtMs) this.#onSurvived(loss);
+      }),
+    );
+  }
+
+  #onSurvived(loss: DoubtfulLoss): void {
+    this.#doubtful.delete(loss);
+    if (loss.hasProgressed) this.#rule.takeBack(loss.serverName);
+    else this.#survivedCount++;
+    this.#rule.onSurvived(loss.element.elementId);
   }
 
   /** The cache may be old, or have only a part of the pool. All work that a client loses at one server shares one request to the registrar. */
@@ -146,29 +160,28 @@ export class Quarantine {
     const { host } = this.#options;
     const untilMs = host.nowMs() + witnessTimeoutMs;
     this.#witnessLookup = this.#list((listed) => {
-      if (host.nowMs() > untilMs) return;
-      this.#known = new Set(listed);
-      this.#survivors.addWitnesses(this.#known);
+      if (host.nowMs() <= untilMs) this.#rule.onRunning(new Set(listed));
     });
   }
 
-  /** A server that has failed for this client is spared only if no other survivor is listed: it may be alive, and the last one. */
   #chooseSpared(onChosen: () => void): Timer {
     const { selector, poolHandle } = this.#options;
-    const chooseAmong = (elementIds: readonly number[]): number | undefined =>
-      elementIds.find((elementId) => elementId === this.#spared) ?? this.#survivors.sparedOf(elementIds);
     return this.#list((listed) => {
-      const failed = selector.rankingOf?.(poolHandle)?.avoided ?? nobody;
-      this.#spared = chooseAmong(listed.filter((elementId) => !failed.has(elementId))) ?? chooseAmong(listed);
+      this.#rule.chooseSpared(listed, selector.rankingOf?.(poolHandle)?.avoided ?? nobody);
       onChosen();
     });
   }
 
   #list(onListed: (elementIds: readonly number[]) => void): Timer {
     const { selector, poolHandle } = this.#options;
-    if (selector.listAll !== undefined && this.#survivors.hasLosses)
+    if (selector.listAll !== undefined && this.#rule.hasLostServers)
       return selector.listAll(poolHandle, (elements) => onListed(elements.map(({ elementId }) => elementId)));
     onListed([]);
     return { cancel: () => undefined };
   }
+}
+
+/** For the error of work that gives up. */
+export function survivedText(count: number): string {
+  return `${count} of those servers kept running and lost only the connection, so check the network`;
 }

@@ -3,23 +3,17 @@ import type { Timer } from '../../port/host.ts';
 import { backOffMs, withJitterMs } from '../../timer/back-off.ts';
 import type { ElementSearch } from '../search/element-search.ts';
 import type { SessionEngineOptions } from '../session-options.ts';
-import { LossReview, survivedText } from './loss-review.ts';
-import type { DoubtfulLoss } from './loss-review.ts';
-import { Quarantine, otherServerTimeoutMs } from './quarantine.ts';
-import { ServerLosses } from './server-losses.ts';
+import { otherServerTimeoutMs } from './poison-rule.ts';
+import { Quarantine, survivedText } from './quarantine.ts';
+import type { ServerLoss } from './quarantine.ts';
 
 /** The back-off after timeouts stays below this, so that sessions return soon after an overload. */
 const maxBackOffMs = 2_000;
 
 /** A server has failed while it had work of the session. */
-export interface SessionLoss {
-  readonly elementId: number;
-  /** 'crash' also stands for silence and for a lost connection. After an 'exception', the server is still running. */
-  readonly kind: 'crash' | 'exception';
+export interface SessionLoss extends Omit<ServerLoss, 'serverName'> {
   /** Names the work for the log, without its content: `message 3 (120 bytes)` */
   readonly work: string;
-  /** Set if only the connection may have broken, and the server has commits and can say so. */
-  readonly doubt?: Omit<DoubtfulLoss, 'serverName'> | undefined;
 }
 
 /** How a session has left its last server. */
@@ -50,10 +44,8 @@ export class SessionQuarantine {
   readonly #options: Required<SessionEngineOptions>;
   readonly #search: ElementSearch;
   readonly #owner: SessionQuarantineOwner;
-  #losses = new ServerLosses();
-  #quarantine: Quarantine;
   /** Undefined until a server is lost. */
-  #review: LossReview | undefined;
+  #quarantine: Quarantine | undefined;
   #hold: Hold | undefined;
   #pauseEndedAtMs = -Infinity;
   #work = '';
@@ -64,20 +56,19 @@ export class SessionQuarantine {
     this.#options = options;
     this.#search = search;
     this.#owner = owner;
-    this.#quarantine = new Quarantine(options, this.#losses);
   }
 
   /** The losses in a row. */
   get lossCount(): number {
-    return this.#losses.recent;
+    return this.#quarantine?.rule.recent ?? 0;
   }
 
   get isExhausted(): boolean {
-    return this.#losses.recent >= this.#options.maxDeliveryAttempts;
+    return this.#quarantine?.rule.isExhausted === true;
   }
 
   get spared(): number | undefined {
-    return this.#quarantine.spared;
+    return this.#quarantine?.rule.spared;
   }
 
   /** The last moment of a pause after a loss; -Infinity if there was none. Default timeouts start again then. */
@@ -97,16 +88,13 @@ export class SessionQuarantine {
   /** The work that was lost is done or gone, so the next loss is a first one. */
   startAgain(): void {
     this.#endHold();
-    if (this.#losses.total === 0) return;
-    this.#review?.stop();
-    this.#review = undefined;
-    this.#losses = new ServerLosses();
-    this.#quarantine = new Quarantine(this.#options, this.#losses);
+    this.#quarantine?.stop();
+    this.#quarantine = undefined;
   }
 
-  /** See {@link ServerLosses.onCarried}. */
+  /** See `PoisonRule.onCarried`. */
   onCarried(durationMs: number): void {
-    this.#losses.onCarried(durationMs);
+    this.#quarantine?.rule.onCarried(durationMs);
   }
 
   /** A server has answered in time, so the back-off starts again. */
@@ -114,14 +102,12 @@ export class SessionQuarantine {
     this.#timeoutsInARow = 0;
   }
 
-  onLoss({ elementId, kind, work, doubt }: SessionLoss): void {
+  onLoss({ work, ...loss }: SessionLoss): void {
     this.#endHold();
     this.#work = work;
-    this.#losses.onLoss(idText(elementId));
-    this.#quarantine.onLoss(kind === 'exception' ? undefined : elementId);
-    this.#review ??= new LossReview({ ...this.#options, hasCommits: true }, this.#losses, this.#quarantine);
-    this.#review.onLoss(doubt && { ...doubt, serverName: idText(elementId) });
-    if (!this.#losses.deservesWarning(this.#options.maxDeliveryAttempts)) return;
+    this.#quarantine ??= new Quarantine({ ...this.#options, hasCommits: true });
+    this.#quarantine.onLoss({ ...loss, serverName: idText(loss.elementId) });
+    if (!this.#quarantine.rule.deservesWarning) return;
     this.#warn(
       'servers lost during session',
       `${this.#failuresText}. It, or other work at those servers, may crash or block them, or make 'serve' throw. Check their logs, and the network`,
@@ -131,7 +117,7 @@ export class SessionQuarantine {
   /** Reports that the work is given up. @returns why, for errors */
   giveUp(): string {
     const { spared } = this;
-    const survivedCount = this.#review?.survivedCount ?? 0;
+    const survivedCount = this.#quarantine?.survivedCount ?? 0;
     const limit =
       this.isExhausted || spared === undefined
         ? `${this.#failuresText} (maxDeliveryAttempts)`
@@ -147,9 +133,10 @@ export class SessionQuarantine {
   searchAfter(departure: DepartureKind): void {
     this.#searchTimer?.cancel();
     if (departure === 'timeout') this.#timeoutsInARow++;
-    if (departure !== 'not-taken' || !this.#losses.isSuspect) this.#endHold();
+    const suspect = this.#quarantine?.rule.isSuspect === true ? this.#quarantine : undefined;
+    if (departure !== 'not-taken' || suspect === undefined) this.#endHold();
     if (this.#hold?.phase === 'overdue') this.#owner.onNoOtherServer();
-    else if (this.#losses.isSuspect && this.#hold === undefined) this.#beginHold();
+    else if (suspect !== undefined && this.#hold === undefined) this.#beginHold(suspect);
     else if (departure === 'timeout') this.#backOff();
     else this.#search.start();
   }
@@ -164,20 +151,23 @@ export class SessionQuarantine {
 
   /** No callback follows. */
   stop(): void {
-    this.#review?.stop();
+    this.#quarantine?.stop();
     this.#endHold();
     this.#searchTimer?.cancel();
   }
 
   get #failuresText(): string {
-    const { recent, servers } = this.#losses;
-    const count = recent === 1 ? '1 server' : `${recent} servers in a row`;
-    return `${this.#work} has failed at ${count} (${servers.join(', ')})`;
+    const count = this.lossCount === 1 ? '1 server' : `${this.lossCount} servers in a row`;
+    return `${this.#work} has failed at ${count} (${this.#serverNames.join(', ')})`;
   }
 
-  #beginHold(): void {
+  get #serverNames(): readonly string[] {
+    return this.#quarantine?.rule.serverNames ?? [];
+  }
+
+  #beginHold(quarantine: Quarantine): void {
     this.#search.pause();
-    const timer = this.#quarantine.hold({
+    const timer = quarantine.hold({
       onPauseEnded: () => {
         hold.phase = 'searching';
         this.#pauseEndedAtMs = this.#options.host.nowMs();
@@ -211,6 +201,6 @@ export class SessionQuarantine {
 
   #warn(event: string, text: string): void {
     const { host, poolHandle } = this.#options;
-    host.log('warn', event, { text, pool: poolHandleText(poolHandle), servers: this.#losses.servers });
+    host.log('warn', event, { text, pool: poolHandleText(poolHandle), servers: this.#serverNames });
   }
 }

@@ -1,4 +1,8 @@
-import { firstSuspectLoss } from './server-losses.ts';
+/** From this loss in a row on, the work may be what kills its servers. */
+export const firstSuspectLoss = 2;
+
+/** No server has this identifier. */
+const unknownId = 0;
 
 /** One loss, with the servers that are known to have been running at that time. */
 interface Loss {
@@ -20,8 +24,20 @@ export interface Survivor {
 export class Survivors {
   readonly #losses: Loss[] = [];
 
+  /** @param inherited a server that has outlived the work's losses at another client */
+  constructor(inherited?: Survivor) {
+    if (inherited === undefined) return;
+    for (let loss = 0; loss < Math.min(inherited.outlived, firstSuspectLoss); loss++)
+      this.addLoss(unknownId, new Set([inherited.elementId]));
+  }
+
   get hasLosses(): boolean {
     return this.#losses.length > 0;
+  }
+
+  /** The servers that were running at the last loss, by the latest list. */
+  get running(): number[] {
+    return [...(this.#losses.at(-1)?.witnesses.at(-1) ?? [])];
   }
 
   /** @param known the servers that the client knew at the loss */

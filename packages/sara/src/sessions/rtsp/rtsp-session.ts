@@ -1,4 +1,4 @@
-import { ServerLosses } from '@rserpool/pool-engine/internal';
+import { PoisonRule } from '@rserpool/pool-engine/internal';
 import type { RefusalReason } from '../../admission/admission-control.ts';
 import { addressText, isSameAddress } from '../address.ts';
 import type { Address } from '../address.ts';
@@ -62,7 +62,7 @@ export class RtspSession {
   /** Servers that have died before they said anything. */
   readonly #deadServers = new Set<number>();
   /** Those of them that had got the first request. A new first request starts a new count. */
-  #losses = new ServerLosses();
+  #losses = PoisonRule.withoutPauses();
   /** Whether the connection to the present server has opened. Until then, that server has got nothing. */
   #isConnected = false;
   /** Its server has state for it, so it cannot move to another one. */
@@ -128,8 +128,8 @@ export class RtspSession {
       return;
     }
     this.#deadServers.add(server.elementId);
-    if (this.#isConnected) this.#losses.onLoss(addressText(server));
-    if (this.#losses.isSuspect) this.#giveUp(this.#first);
+    if (this.#isConnected) this.#losses.onLoss({ serverName: addressText(server) });
+    if (this.#losses.isExhausted) this.#giveUp(this.#first);
     else this.#findServer(this.#first);
   }
 
@@ -224,7 +224,7 @@ export class RtspSession {
   /** @param request the first one that the server gets */
   #findServer(request: TextMessage): void {
     const { host, calls, admission } = this.#protocol;
-    if (request !== this.#first) this.#losses = new ServerLosses();
+    if (request !== this.#first) this.#losses = PoisonRule.withoutPauses();
     this.#first = request;
     this.#leaveCall();
     const choose = (servers: readonly SipServer[]): void => {
@@ -322,7 +322,7 @@ export class RtspSession {
   #giveUp(request: TextMessage): void {
     const [method = ''] = request.start.split(' ', 1);
     const path = pathOf(request).replace(/;.*/, '');
-    this.#protocol.refusals.giveUp(method, { path }, this.#client, this.#losses.servers);
+    this.#protocol.refusals.giveUp(method, { path }, this.#client, this.#losses.serverNames);
     this.#connections.toClient(refusalOf(request, '500 Internal Server Error'));
     this.end('server-lost');
   }

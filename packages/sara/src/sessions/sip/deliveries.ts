@@ -61,18 +61,18 @@ export class Deliveries {
       if (delivery.state === 'gave-up') return false;
       const call = calls.get(callKey(sent));
       if (call !== undefined && call.tried?.length === sent.tried?.length) return this.admits(call, request);
-      return delivery.losses()?.isSuspect !== true && delivery.isHeldBy(sent.server);
+      return delivery.losses()?.isExhausted !== true && delivery.isHeldBy(sent.server);
     };
   }
 
   /** Ends a request that has lost two servers, and tells its client. @returns false if it may go on */
   givesUp(call: Call, request: SipMessage, delivery = this.find(call, request)): boolean {
     const losses = delivery?.losses();
-    if (delivery === undefined || losses?.isSuspect !== true) return false;
+    if (delivery === undefined || losses?.isExhausted !== true) return false;
     const { calls, refusals, sipSender } = this.#protocol;
     if (delivery.state !== 'gave-up') {
       const names = { uri: withoutSecrets(request.uri), callId: request.callId };
-      refusals.giveUp(request.method, names, call.client, losses.servers);
+      refusals.giveUp(request.method, names, call.client, losses.serverNames);
     }
     delivery.state = 'gave-up';
     const known = calls.get(callKey(call));

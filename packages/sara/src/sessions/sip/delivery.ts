@@ -1,4 +1,4 @@
-import { ServerLosses } from '@rserpool/pool-engine/internal';
+import { PoisonRule } from '@rserpool/pool-engine/internal';
 import { addressText, isSameAddress } from '../address.ts';
 import type { SipServer } from '../call.ts';
 import type { DispatcherHost } from '../protocol.ts';
@@ -20,7 +20,7 @@ export class Delivery {
   state: 'movable' | 'stuck' | 'gave-up' = 'movable';
   readonly #host: DispatcherHost;
   #holders: readonly Holder[] = [];
-  #losses: ServerLosses | undefined;
+  #losses: PoisonRule | undefined;
   #hasBeenSent = false;
 
   constructor(host: DispatcherHost) {
@@ -28,7 +28,7 @@ export class Delivery {
   }
 
   /** Counts the holders whose probes have shown an outage. @returns undefined if no server has been lost */
-  losses(): ServerLosses | undefined {
+  losses(): PoisonRule | undefined {
     for (const { server, outages } of this.#holders)
       if (this.#host.outagesOf(server.elementId).count > outages) this.onLoss(server);
     return this.#losses;
@@ -40,7 +40,7 @@ export class Delivery {
 
   /** Whether the server was lost with the request, and has got no copy since. */
   hasLost(server: SipServer): boolean {
-    return this.losses()?.servers.includes(addressText(server)) === true && !this.isHeldBy(server);
+    return this.losses()?.serverNames.includes(addressText(server)) === true && !this.isHeldBy(server);
   }
 
   /** A crash and a restart fit between two regular probes, so a further probe follows each copy but the first. */
@@ -59,6 +59,6 @@ export class Delivery {
   onLoss(server: SipServer): void {
     if (!this.isHeldBy(server)) return;
     this.onRefused(server);
-    (this.#losses ??= new ServerLosses()).onLoss(addressText(server));
+    (this.#losses ??= PoisonRule.withoutPauses()).onLoss({ serverName: addressText(server) });
   }
 }

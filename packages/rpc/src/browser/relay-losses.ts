@@ -1,5 +1,5 @@
-import { defaultMaxDeliveryAttempts, LossPauses, ServerLosses } from '@rserpool/rpc-engine';
-import type { PageLosses } from '@rserpool/rpc-engine';
+import { defaultMaxDeliveryAttempts, PoisonRule } from '@rserpool/rpc-engine';
+import type { LossCounts } from '@rserpool/rpc-engine';
 import { exchange } from './exchange.ts';
 import type { Endpoint } from './exchange.ts';
 import { RequestFailure } from './request-failure.ts';
@@ -13,6 +13,8 @@ const controlLookups = 4;
 const lookupMs = { limit: 2_000, afterFailure: 200, afterFailures: 2_000 };
 /** Serverless platforms end an instance with its request, after 10 s or more. `tolerance` is a share of the time. */
 const timeLimit = { minMs: 9_000, tolerance: 0.2 };
+
+const ruleOptions = { maxDeliveryAttempts: defaultMaxDeliveryAttempts, random: () => Math.random() };
 
 /** What a lookup shows. 'own': the relay of the run. 'blocked': something on the way keeps lookups from working, such as a rate limit. */
 type Sighting = 'own' | 'other' | 'none' | 'blocked';
@@ -35,29 +37,25 @@ interface FailedRun {
  * A response that breaks off may mean that the call has crashed its relay. But a proxy's time limit and a mobile network look the same, so
  * after the first loss, which costs nothing, the page looks for the relay. If that still answers, nothing was lost.
  */
-export class CallLosses {
-  #counts = new ServerLosses();
-  readonly #pauses = new LossPauses();
-  #survivor: PageLosses['survivor'];
+export class RelayLosses {
+  #rule = new PoisonRule(ruleOptions);
+  #survivor: LossCounts['survivor'];
   /** Up to this time, the count knows how long the call was served. */
   #servedUntilMs = 0;
   /** How long the last broken response has lasted. */
   #lastDurationMs = 0;
 
   get total(): number {
-    return this.#counts.total;
+    return this.#rule.total;
   }
 
   get hasNoAttemptsLeft(): boolean {
-    return this.#counts.recent >= defaultMaxDeliveryAttempts;
+    return this.#rule.isExhausted;
   }
 
   /** For the next request; undefined until there is a loss. */
-  get forRelay(): PageLosses | undefined {
-    const { total, recent, carriedMs } = this.#counts;
-    return total === 0
-      ? undefined
-      : { total, recent, carriedMs: Math.floor(carriedMs), survivor: this.#survivor };
+  get forRelay(): LossCounts | undefined {
+    return this.total === 0 ? undefined : { ...this.#rule.counts, survivor: this.#survivor };
   }
 
   onAttempt(): void {
@@ -67,23 +65,22 @@ export class CallLosses {
   /** A stream or a call with steps has got a sign of life. */
   onServed(): void {
     const nowMs = performance.now();
-    this.#counts.onCarried(nowMs - this.#servedUntilMs);
+    this.#rule.onCarried(nowMs - this.#servedUntilMs);
     this.#servedUntilMs = nowMs;
   }
 
   /** The relay has continued the count. */
-  onReported(losses: PageLosses): void {
+  onReported(losses: LossCounts): void {
     this.#survivor = losses.survivor;
     if (losses.total === this.total) return;
-    this.#counts = new ServerLosses(losses);
+    this.#rule = new PoisonRule(ruleOptions, losses);
     this.#servedUntilMs = performance.now();
   }
 
   /** @returns how long the call has to pause, if the failure was a loss */
   async onFailure(failed: FailedRun): Promise<number | undefined> {
     if (!(await this.#isLoss(failed)) || failed.endpoint.signal.aborted) return undefined;
-    this.#counts.onLoss();
-    return this.#pauses.afterMs(this.#counts.recent, Math.random);
+    return this.#rule.onLoss({});
   }
 
   async #isLoss(failed: FailedRun): Promise<boolean> {

@@ -18,7 +18,7 @@ interface Hold {
  * Calls keep their order, so those behind a suspect wait too. Their default timeouts stand still for as long as the quarantine is the
  * reason: during the pause, and while a server is spared and no other has taken the suspect.
  */
-export class SessionQuarantine implements ServerWaiter {
+export class CallQuarantine implements ServerWaiter {
   readonly #client: ClientParts;
   readonly #session: Pick<Searcher, 'pump' | 'close'>;
   readonly #calls: CallQueue;

@@ -1,0 +1,206 @@
+// The browser client uses this file too, so it imports nothing else of the engine.
+import { firstSuspectLoss, Survivors } from './survivors.ts';
+import type { Survivor } from './survivors.ts';
+
+/** Work fails at this loss in a row, unless `maxDeliveryAttempts` says otherwise. */
+export const defaultMaxDeliveryAttempts = 5;
+/** While a server is spared, another one has this long to take the work. Supervisors need less for a restart. */
+export const otherServerTimeoutMs = 15_000;
+/** Work that servers have carried for this long since its last loss is not blamed for the next one. */
+export const recoveryMs = 60_000;
+/** The longest pause doubles with each loss, from `min` to `max`. */
+const longestPauseMs = { min: 2_000, max: 8_000 };
+/** The last loss that has a pause by default. */
+const mirroredLoss = defaultMaxDeliveryAttempts - 1;
+/** The most servers that a warning names. */
+const maxNamedServers = 5;
+
+/** What another client needs to continue counting, when a browser makes its call again. */
+export interface LossCounts {
+  /** All servers that have failed while they had the work. */
+  readonly total: number;
+  /** The losses in a row: those since the count last started again. `maxDeliveryAttempts` limits this number. */
+  readonly recent: number;
+  /** How long servers have carried the work since the last loss. Stops at {@link recoveryMs}. */
+  readonly carriedMs: number;
+  /** The server that the work has to stay off once it has outlived two losses. */
+  readonly survivor?: Survivor | undefined;
+}
+
+export interface PoisonRuleOptions {
+  readonly maxDeliveryAttempts: number;
+  /** From 0 to 1. */
+  readonly random: () => number;
+}
+
+/** A server has crashed, gone silent or lost its connection while it had the work. */
+export interface Loss {
+  /** For the log. */
+  readonly serverName?: string;
+  /** Absent if no other server is in danger, since this one has only thrown, or if the client cannot choose its servers. */
+  readonly servers?: { readonly lostId: number; readonly runningIds: ReadonlySet<number> } | undefined;
+}
+
+/**
+ * The rule for poison, for one piece of work: a message or job, a call with all its retries, a stream, or a request at the proxy.
+ *
+ * After its first loss, the work fails over at once. From the second in a row it is a suspect: it pauses for a random time, and stays off
+ * one server that has outlived two of its losses. It is given up at `maxDeliveryAttempts`, or if no other server takes it within
+ * {@link otherServerTimeoutMs}.
+ *
+ * The class only decides. `Quarantine` adds timers, lookups and probes for the clients that have a pool user.
+ */
+export class PoisonRule {
+  readonly #options: PoisonRuleOptions;
+  #total: number;
+  #recent: number;
+  #carriedMs: number;
+  #serverNames: readonly string[] = [];
+  #survivors: Survivors;
+  #spared: number | undefined;
+  /** Where the last pause was in its range, from 0 to 1. */
+  #pauseShare: number | undefined;
+
+  constructor(options: PoisonRuleOptions, from?: LossCounts) {
+    this.#options = options;
+    this.#total = from?.total ?? 0;
+    this.#recent = from?.recent ?? 0;
+    this.#carriedMs = from?.carriedMs ?? 0;
+    this.#survivors = new Survivors(from?.survivor);
+  }
+
+  /** For the HTTP proxy and SARA, which cannot pause, and so give up where other work becomes a suspect. */
+  static withoutPauses(): PoisonRule {
+    return new PoisonRule({ maxDeliveryAttempts: firstSuspectLoss, random: () => 0 });
+  }
+
+  get counts(): LossCounts {
+    const survivor = this.#survivors.oldestOf(
+      this.#spared === undefined ? this.#survivors.running : [this.#spared],
+    );
+    return { total: this.#total, recent: this.#recent, carriedMs: Math.floor(this.#carriedMs), survivor };
+  }
+
+  get total(): number {
+    return this.#total;
+  }
+
+  get recent(): number {
+    return this.#recent;
+  }
+
+  /** The last servers that were lost in a row at this client. */
+  get serverNames(): readonly string[] {
+    return this.#serverNames;
+  }
+
+  /** Whether the work has to pause after a loss, and to stay off the spared server. */
+  get isSuspect(): boolean {
+    return this.#recent >= firstSuspectLoss;
+  }
+
+  /** Whether the work has to be given up. */
+  get isExhausted(): boolean {
+    return this.#recent >= this.#options.maxDeliveryAttempts;
+  }
+
+  /** Whether the last loss is reported: the second in a row is, and so is the first if it ends the work. */
+  get deservesWarning(): boolean {
+    return this.#recent === Math.min(firstSuspectLoss, this.#options.maxDeliveryAttempts);
+  }
+
+  /** False if its servers have only thrown, so that there is nothing to choose in {@link chooseSpared}. */
+  get hasLostServers(): boolean {
+    return this.#survivors.hasLosses;
+  }
+
+  /** The server that must not get the work, as {@link chooseSpared} has last decided. */
+  get spared(): number | undefined {
+    return this.isSuspect ? this.#spared : undefined;
+  }
+
+  /** The server among these that a suspect has to stay off, for clients that have a current list at all times. */
+  sparedOf(elementIds: readonly number[]): number | undefined {
+    return this.#survivors.sparedOf(elementIds);
+  }
+
+  /**
+   * The spared server stays the same while it is listed.
+   * @param failed servers that have failed for this client. One is spared only if no other survivor is listed: it may be alive, and the last.
+   */
+  chooseSpared(listed: readonly number[], failed?: ReadonlySet<number>): void {
+    const chooseAmong = (elementIds: readonly number[]): number | undefined =>
+      elementIds.find((elementId) => elementId === this.#spared) ?? this.sparedOf(elementIds);
+    this.#spared =
+      chooseAmong(listed.filter((elementId) => failed?.has(elementId) !== true)) ?? chooseAmong(listed);
+  }
+
+  /**
+   * A loss after a minute of service does not count. So an old stream stays one loss behind a culprit that follows it from server to
+   * server, and outlasts it.
+   * @returns how long the work has to pause
+   */
+  onLoss({ serverName, servers }: Loss): number {
+    const isForgiven = this.#carriedMs >= recoveryMs;
+    this.#total++;
+    this.#carriedMs = 0;
+    if (this.#recent === 0) this.#survivors = new Survivors();
+    if (this.#recent === 0 || this.#spared === servers?.lostId) this.#spared = undefined;
+    if (isForgiven) return 0;
+    this.#recent++;
+    if (serverName !== undefined)
+      this.#serverNames = [...this.#serverNames, serverName].slice(-maxNamedServers);
+    if (servers !== undefined) this.#survivors.addLoss(servers.lostId, servers.runningIds);
+    return this.isSuspect && !this.isExhausted ? this.#drawPauseMs() : 0;
+  }
+
+  /** A later list of the servers that were running at the last loss. */
+  onRunning(runningIds: ReadonlySet<number>): void {
+    this.#survivors.addWitnesses(runningIds);
+  }
+
+  /** A lost server has turned out to be unharmed, so that loss is no reason to spare another one. */
+  onSurvived(lostId: number): void {
+    this.#survivors.removeLoss(lostId);
+    if (this.#spared !== undefined) this.#spared = this.sparedOf([this.#spared]);
+  }
+
+  /** A loss no longer counts. `total` stays, since the work was interrupted all the same. */
+  takeBack(serverName: string): void {
+    const index = this.#serverNames.lastIndexOf(serverName);
+    this.#recent = Math.max(0, this.#recent - 1);
+    this.#serverNames = this.#serverNames.filter((_, other) => other !== index);
+  }
+
+  /**
+   * Adds time of service. Report it only for a stream, or for work that has recorded progress in that time, and without the time for which
+   * the server was silent. Other work is never forgiven, since it may simply need that long to kill a server.
+   */
+  onCarried(durationMs: number): void {
+    this.#carriedMs = Math.min(recoveryMs, this.#carriedMs + durationMs);
+    if (this.#carriedMs < recoveryMs) return;
+    this.#recent = 0;
+    this.#serverNames = [];
+  }
+
+  /**
+   * The time is random, so that a culprit and its innocent neighbours do not return together.
+   *
+   * The fourth pause mirrors the third: a long one follows a short one, and the reverse. So work that has returned before a culprit, and has
+   * shared its fourth loss, returns after it the next time. With independent pauses, some of many innocent streams would share all five.
+   */
+  #drawPauseMs(): number {
+    const previous = this.#recent === mirroredLoss ? this.#pauseShare : undefined;
+    this.#pauseShare = previous === undefined ? this.#options.random() : 1 - previous;
+    const longestMs = Math.min(
+      longestPauseMs.max,
+      longestPauseMs.min * 2 ** (this.#recent - firstSuspectLoss),
+    );
+    return longestMs * (0.25 + 0.75 * this.#pauseShare);
+  }
+}
+
+/** Does not blame the work, which may only have shared its servers with the culprit. */
+export function lossesText(count: number): string {
+  return `${count === 1 ? '1 server was' : `${count} servers were`} lost`;
+}

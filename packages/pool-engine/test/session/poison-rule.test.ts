@@ -1,0 +1,48 @@
+import { expect, test } from 'vitest';
+import { PoisonRule } from '../../src/internal.ts';
+import type { LossCounts } from '../../src/internal.ts';
+
+function newRule({ maxDeliveryAttempts = 5, random = 0 } = {}, from?: LossCounts): PoisonRule {
+  return new PoisonRule({ maxDeliveryAttempts, random: () => random }, from);
+}
+
+test('work is a suspect from its second loss in a row, which is the one that is reported', () => {
+  const [rule, strict] = [newRule(), newRule({ maxDeliveryAttempts: 1 })];
+  const seen = ['a', 'b', 'c'].map((serverName) => {
+    rule.onLoss({ serverName });
+    strict.onLoss({ serverName });
+    return [rule.isSuspect, rule.deservesWarning, strict.deservesWarning];
+  });
+  expect(seen).toEqual([
+    [false, false, true],
+    [true, true, false],
+    [true, false, false],
+  ]);
+  expect(rule.serverNames).toEqual(['a', 'b', 'c']);
+});
+
+test('a loss after a minute of service does not count, and the next one is the first', () => {
+  const rule = newRule({}, { total: 4, recent: 4, carriedMs: 30_000 });
+  rule.onCarried(30_000);
+  rule.onLoss({ serverName: 'a' });
+  expect([rule.total, rule.recent]).toEqual([5, 0]);
+  rule.onLoss({ serverName: 'b' });
+  expect([rule.total, rule.recent, rule.serverNames]).toEqual([6, 1, ['b']]);
+});
+
+test('times of service before and after a loss do not add up', () => {
+  const rule = newRule();
+  for (let loss = 0; loss < 3; loss++) {
+    rule.onCarried(59_000);
+    rule.onLoss({});
+  }
+  expect(rule.recent).toBe(3);
+});
+
+test.each([
+  [0, [0, 500, 1_000, 8_000, 2_000, 2_000]],
+  [1, [0, 2_000, 4_000, 2_000, 8_000, 8_000]],
+])('the pauses grow to at most 8 s, and the fourth mirrors the third (random: %i)', (random, pausesMs) => {
+  const rule = newRule({ maxDeliveryAttempts: 10, random });
+  expect(pausesMs.map(() => rule.onLoss({}))).toEqual(pausesMs);
+});
