@@ -56,7 +56,7 @@ test.each(['crashes', 'throws'])('a committed job that always %s gives up', asyn
       await isCommitted;
     }
     runCount++;
-    served.saveState(`secret step ${runCount}`);
+    served.saveState('secret job');
     if (how === 'throws') throw new Error('a bug');
     await crashOwn();
   });
@@ -64,6 +64,6 @@ test.each(['crashes', 'throws'])('a committed job that always %s gives up', asyn
   const isCommitted = session.request('secret film');
   const failure = /^\[gave-up\] pool 'TestPool': the session's job, stream or state has failed at 2 servers/;
   await expect(session[Symbol.asyncIterator]().next()).rejects.toThrow(failure);
-  expect([runCount, user.givenUpCount]).toEqual([2, 1]);
+  expect([runCount, user.lossCount, user.givenUpCount]).toEqual([2, 2, 1]);
   expect(warnings.get('session gave up')).toMatch(/^the session's job, stream or state has failed/);
 });

@@ -61,11 +61,13 @@ export interface SessionEngineOptions {
    */
   readonly resend?: boolean;
   /**
-   * A message, a request or a resumed job fails with `'gave-up'` when this many servers in a row have failed with it, since it may be what
-   * crashes them. From the second failure on, the session pauses and spares one server. Exceptions of `serve`, lost connections and silence
-   * count too, but not rejections and drains. With `commits`, the whole session ends; `save` still returns its token. Default: 5.
+   * A message, a request or a job fails with `'gave-up'` when this many servers in a row have failed with it, since it may be what crashes
+   * them. A new commit or checkpoint restarts the count. Exceptions of `serve`, lost connections and silence count too, but not rejections
+   * and drains. With `commits`, the whole session ends; `save` still returns its token. Default: 5.
    */
   readonly maxDeliveryAttempts?: number;
+  /** Called for each failed attempt, for a metric. @internal */
+  readonly onLoss?: () => void;
   /** Called when work is given up after its losses, for a metric. @internal */
   readonly onWorkGivenUp?: () => void;
   /** False: the session neither names its pool nor asks for receipts, like a user that implements only the RFCs. Default: true. */
@@ -87,6 +89,7 @@ export const sessionDefaults = {
   maxCookieBytes,
   resend: true,
   maxDeliveryAttempts: defaultMaxDeliveryAttempts,
+  onLoss: (): void => undefined,
   onWorkGivenUp: (): void => undefined,
   usesNotices: true,
 } as const;

@@ -7,18 +7,52 @@ function newRule({ maxDeliveryAttempts = 5, random = 0 } = {}, from?: LossCounts
 }
 
 test('work is a suspect from its second loss in a row, which is the one that is reported', () => {
-  const [rule, strict] = [newRule(), newRule({ maxDeliveryAttempts: 1 })];
+  const rule = newRule();
   const seen = ['a', 'b', 'c'].map((serverName) => {
     rule.onLoss({ serverName });
-    strict.onLoss({ serverName });
-    return [rule.isSuspect, rule.deservesWarning, strict.deservesWarning];
+    return [rule.isSuspect, rule.deservesWarning];
   });
   expect(seen).toEqual([
-    [false, false, true],
-    [true, true, false],
-    [true, false, false],
+    [false, false],
+    [true, true],
+    [true, false],
   ]);
   expect(rule.serverNames).toEqual(['a', 'b', 'c']);
+});
+
+test('the first loss is reported if it ends the work, also after progress', () => {
+  const rule = newRule({ maxDeliveryAttempts: 1 });
+  rule.onProgress('state');
+  rule.onLoss({});
+  expect([rule.isExhausted, rule.deservesWarning]).toEqual([true, true]);
+});
+
+test.each([
+  ['state', { isExhausted: false, mayTakeSpared: true, deservesWarning: true }],
+  ['replay', { isExhausted: false, mayTakeSpared: false, deservesWarning: true }],
+  ['output', { isExhausted: true, mayTakeSpared: true, deservesWarning: false }],
+] as const)('five losses, each after progress of the kind %s', (progress, expected) => {
+  const rule = newRule();
+  for (let loss = 0; loss < 5; loss++) {
+    rule.onProgress(progress);
+    rule.onLoss({});
+  }
+  const { isSuspect, isExhausted, mayTakeSpared, deservesWarning } = rule;
+  expect({ isSuspect, isExhausted, mayTakeSpared, deservesWarning }).toEqual({
+    isSuspect: true,
+    ...expected,
+  });
+});
+
+test('work that advances has the shortest pause, and five attempts once it is stuck', () => {
+  const rule = newRule({ random: 1 });
+  const pausesMs = Array.from({ length: 20 }, () => {
+    rule.onProgress('state');
+    return rule.onLoss({});
+  });
+  expect(pausesMs).toEqual([0, ...Array.from({ length: 19 }, () => 2_000)]);
+  while (!rule.isExhausted) rule.onLoss({});
+  expect([rule.total, rule.mayTakeSpared]).toEqual([24, false]);
 });
 
 test('a loss after a minute of service does not count, and the next one is the first', () => {

@@ -21,7 +21,7 @@ function workIn(servers: number[], from?: LossCounts) {
     },
   };
   const options = { host, selector, poolHandle: poolHandle('Pool'), maxDeliveryAttempts: 5 };
-  const quarantine = new Quarantine(options, from);
+  const quarantine = new Quarantine(options as unknown as ConstructorParameters<typeof Quarantine>[0], from);
   const events: string[] = [];
   const lose = (lostId: number | undefined, listed: number[]): void => {
     pool.listed = listed;

@@ -160,6 +160,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
   readonly #losses = new UnreportedLosses();
   /** The async context of its listeners and sockets, whichever request uses it first. */
   readonly #context = AsyncContext.capture();
+  #lossCount = 0;
   #givenUpCount = 0;
   #started: Promise<Started> | undefined;
   #attempts: RegistrarAttempts | undefined;
@@ -362,6 +363,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
       {
         host: network.host,
         poolHandle: poolHandle(pool),
+        onLoss: () => this.#lossCount++,
         onWorkGivenUp: () => this.#givenUpCount++,
         ...pick(this.#options, ['profile']),
         ...pick(this.#options.timing ?? {}, ['closeTimeoutMs']),
@@ -427,6 +429,11 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
   /** The sessions that are open or being opened. */
   get sessions(): ReadonlySet<Session> {
     return this.#sessions;
+  }
+
+  /** How often a server has failed while it had work of one of its sessions. Export it as a counter: a job that advances never gives up. */
+  get lossCount(): number {
+    return this.#lossCount;
   }
 
   /** How often its sessions have given up a message, a request or a job with `'gave-up'`. Export it as a counter, and alert on any increase. */

@@ -6,6 +6,7 @@ import { JournalShelf } from './held-journal.ts';
 import type { SavedSession } from './held-state.ts';
 import { KeyRenewal } from './key-renewal.ts';
 import { LossReports } from './loss-reports.ts';
+import { LostCalls } from './lost-calls.ts';
 import { MethodSurvey } from './method-survey.ts';
 import type { PendingCall } from './pending-call.ts';
 import { RetryBudget } from './retry-budget.ts';
@@ -22,6 +23,7 @@ export class CallClient implements ClientParts {
   readonly survey: MethodSurvey;
   readonly shelf = new JournalShelf();
   readonly lossReports: LossReports;
+  readonly lostCalls: LostCalls;
   readonly #searching = new Set<ServerWaiter>();
   #lastId = 0;
   #isClosed = false;
@@ -44,6 +46,7 @@ export class CallClient implements ClientParts {
       letsServersGo: () => !this.renewal.isBusy,
     });
     this.lossReports = new LossReports(options);
+    this.lostCalls = new LostCalls(options.host);
     this.choice = new ServerChoice(options, this.links);
     this.renewal = new KeyRenewal(options, this.links);
     this.survey = new MethodSurvey(options, this.links);

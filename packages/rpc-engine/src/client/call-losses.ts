@@ -1,5 +1,5 @@
 import { Quarantine } from '@rserpool/pool-engine/internal';
-import type { LossCounts } from '@rserpool/pool-engine/internal';
+import type { LossCounts, PoisonRule } from '@rserpool/pool-engine/internal';
 import { serverName } from '@rserpool/wire';
 import type { CallFailure } from '../call-failures.ts';
 import type { ClientParts } from './client-parts.ts';
@@ -29,7 +29,7 @@ export class CallLosses {
     if (this.rule.recent > 0) this.#lostAtMs = client.options.host.nowMs();
   }
 
-  get rule(): Quarantine['rule'] {
+  get rule(): PoisonRule {
     return this.quarantine.rule;
   }
 

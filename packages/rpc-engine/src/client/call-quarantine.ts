@@ -85,7 +85,7 @@ export class CallQuarantine implements ServerWaiter {
         if (call.spared === undefined) this.#releaseTimeouts();
         this.#session.pump();
       },
-      onNothingSpared: () => this.#releaseTimeouts(),
+      onWaitEnded: () => this.#releaseTimeouts(),
       onNoOtherServer: () => call.giveUp(noOtherServer(call.order.method)),
     });
     const hold: Hold = { call, timer, phase: 'pausing' };

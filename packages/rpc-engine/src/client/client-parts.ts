@@ -3,6 +3,7 @@ import type { FullServers } from './full-servers.ts';
 import type { JournalShelf } from './held-journal.ts';
 import type { KeyRenewal } from './key-renewal.ts';
 import type { LossReports } from './loss-reports.ts';
+import type { LostCalls } from './lost-calls.ts';
 import type { MethodSurvey } from './method-survey.ts';
 import type { RetryBudget } from './retry-budget.ts';
 import type { ServerChoice } from './server-choice.ts';
@@ -46,6 +47,7 @@ export interface ClientParts {
   readonly survey: MethodSurvey;
   readonly shelf: JournalShelf;
   readonly lossReports: LossReports;
+  readonly lostCalls: LostCalls;
   readonly isClosed: boolean;
   /** For calls, and for sessions at a server. */
   nextId(): number;

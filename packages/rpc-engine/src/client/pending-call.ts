@@ -36,7 +36,7 @@ const quarantineStatus: CallStatus = { holdsTimeout: true };
 
 /** What a call needs of its session. */
 export interface CallOwner extends LinkedSession {
-  readonly client: Pick<ClientParts, 'options' | 'lossReports'>;
+  readonly client: Pick<ClientParts, 'options' | 'lossReports' | 'lostCalls'>;
   /** Ends one of its calls, unless that has ended. */
   end(call: PendingCall, outcome: CallOutcome): void;
   /** The call is a stream, which takes no room from calls. */
@@ -143,7 +143,12 @@ export class PendingCall implements CallHandle {
     this.#deadlineMs = order.deadlineMs ?? Infinity;
     if (order.upload !== undefined) this.#upload = new UploadSender();
     if (order.page !== undefined) this.#continueFor(order.page);
-    if (repeats === undefined) return;
+    if (repeats === undefined) {
+      const failed = session.client.lostCalls.ruleOf(order);
+      if (failed !== undefined && this.#serverLosses === undefined)
+        (this.#serverLosses = this.#newLosses()).rule.inherit(failed);
+      return;
+    }
     this.#firstId = repeats.#firstId ?? repeats.id;
     this.#key = repeats.#key;
     this.#keyOrder = repeats.#keyOrder;
@@ -458,6 +463,7 @@ export class PendingCall implements CallHandle {
     this.#algorithm = checksumAlgorithmOf(head);
     this.#items &&= new ItemChecksum(this.#algorithm, head.received, head.checksum);
     this.#phase = 'sent';
+    this.#serverLosses?.quarantine.onServerReached();
     this.#link = link;
     this.#attempts++;
     this.#takenTold = head.taken;
@@ -469,6 +475,7 @@ export class PendingCall implements CallHandle {
   detach(phase: 'queued' | 'ended'): void {
     // The minute of a stream adds up over drains.
     if (phase === 'queued' && this.#isMeantToLast) this.#serverLosses ??= this.#newLosses();
+    if (phase === 'ended') this.#rememberEnd();
     this.#countCarriedTime();
     this.#link?.forgetCall(this.id);
     this.#link = this.#segmentsSent = undefined;
@@ -495,7 +502,7 @@ export class PendingCall implements CallHandle {
     if (opens === 'held') this.#segmentsSent = 0;
     if (encoded !== undefined) {
       if (!journal.add(encoded)) this.#link?.abort('misbehaved');
-      else this.#recordsHere++;
+      else if (++this.#recordsHere > 1) this.#serverLosses?.rule.onProgress('output');
     }
     if ((encoded ?? opens) !== undefined) this.observer.onJournal?.(opens);
     this.#sendSegments();
@@ -526,6 +533,7 @@ export class PendingCall implements CallHandle {
     if (head.type === 'item' && !this.#isCancelled) {
       if (this.#isStepStatusInherited) this.#onStepStatus(undefined);
       this.#itemsHere++;
+      this.#serverLosses?.rule.onProgress('output');
       this.#paced = head.paced;
       (this.#items ??= new ItemChecksum(this.#algorithm)).add(encoded);
       this.observer.onItem?.(value);
@@ -541,6 +549,7 @@ export class PendingCall implements CallHandle {
     this.#carriedUntilMs = link.heardAtMs;
     const hasLasted = this.session.client.options.host.nowMs() - this.sentAtMs >= streamProgressMs;
     const hasProgressed = this.hasProgressed || (this.#phase === 'streaming' && hasLasted);
+    if (!this.#isStream) this.session.client.lostCalls.onLoss(this.order);
     losses.onLoss(link, this.method || 'save', { givenAtMs: this.sentAtMs, hasProgressed });
   }
 
@@ -597,6 +606,14 @@ export class PendingCall implements CallHandle {
   /** It is a stream, or has recorded steps at the present server. */
   get #isMeantToLast(): boolean {
     return this.#phase === 'streaming' || this.hasProgressed;
+  }
+
+  #rememberEnd(): void {
+    const { lostCalls } = this.session.client;
+    const rule = this.#serverLosses?.rule;
+    // A stream that has begun may be given up for its silence, and its repeat must then get a server at once.
+    if (this.#link !== undefined || this.#isStream) lostCalls.onAnswered(this.order);
+    else if (rule !== undefined && rule.recent > 0) lostCalls.onFailed(this.order, rule);
   }
 
   #newLosses(from?: LossCounts): CallLosses {

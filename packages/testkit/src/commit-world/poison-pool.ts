@@ -18,6 +18,8 @@ export interface OrderSession {
   send(...orders: readonly Order[]): void;
   /** Ends its connections, and leaves the servers running. */
   breakConnections(): void;
+  /** Its client reaches nobody for this time. */
+  loseNetwork(durationMs: number): void;
 }
 
 /** Servers that their sessions can crash, under a supervisor. A restarted server has a new identifier. */
@@ -28,6 +30,7 @@ export class PoisonPool {
   readonly #restartMs: number;
   /** The names of the running servers, by identifier. */
   readonly #running = new Map<number, string>();
+  readonly #names: readonly string[];
   #lastElementId = 100;
   #userCount = 0;
 
@@ -36,7 +39,8 @@ export class PoisonPool {
     this.world = world;
     this.#restartMs = restartMs;
     startRegistrars(world);
-    for (let index = 1; index <= serverCount; index++) this.#start(`e${index}`);
+    this.#names = Array.from({ length: serverCount }, (_, index) => `e${index + 1}`);
+    for (const name of this.#names) this.#start(name);
     world.clock.runFor(1_000);
   }
 
@@ -45,7 +49,9 @@ export class PoisonPool {
   }
 
   open(options: Partial<CommitSessionOptions> = {}): OrderSession {
-    const user = this.world.startUser(`u${++this.#userCount}`, { registrars });
+    const { world } = this;
+    const name = `u${++this.#userCount}`;
+    const user = world.startUser(name, { registrars });
     const ignore = (): void => undefined;
     const connect = user.newConnector();
     const associations: Association[] = [];
@@ -78,6 +84,13 @@ export class PoisonPool {
       finishedJobCount: 0,
       breakConnections: () => {
         for (const association of associations.splice(0)) association.abort();
+      },
+      loseNetwork: (durationMs) => {
+        const others = [...registrars, ...this.#names];
+        for (const other of others) world.cut(name, other);
+        world.clock.setTimer(durationMs, () => {
+          for (const other of others) world.heal(name, other);
+        });
       },
       send: (...orders) => {
         for (const order of orders)

@@ -74,17 +74,83 @@ test.each([false, true])(
   },
 );
 
-test.each([
-  [Infinity, 'gave-up', 0],
-  [10_000, undefined, 1],
-])('a job that loses two of three servers, which restart after %d ms', (restartMs, code, finishedCount) => {
-  const { pool, session, clock } = started([{ state: { job: { stepsLeft: 100, stepMs: 300 } } }], restartMs);
-  for (let count = 0; count < 2; count++) {
+describe('a job that advances', () => {
+  test.each([
+    [Infinity, 15_000, 17_500],
+    [10_000, 5_000, 9_000],
+  ])('loses two of three servers, which restart after %d ms', (restartMs, leastWaitMs, mostWaitMs) => {
+    const { pool, session, clock } = started(
+      [{ state: { job: { stepsLeft: 100, stepMs: 300 } } }],
+      restartMs,
+    );
     pool.kill(serverOf(session));
     clock.runFor(3_000);
+    pool.kill(serverOf(session));
+    const lostAtMs = clock.nowMs;
+    clock.runFor(100);
+    clock.runUntil(() => serverOf(session) !== undefined, 60_000);
+    expect(clock.nowMs - lostAtMs).toSatisfy((waitMs) => waitMs > leastWaitMs && waitMs < mostWaitMs);
+    clock.runFor(90_000);
+    expect([session.closed, session.finishedJobCount]).toEqual([undefined, 1]);
+  });
+
+  test.each([50, 1_500])('finishes although it crashes each server after a step of %i ms', (stepMs) => {
+    const job = { stepsLeft: 20, stepMs, failure: { kind: 'crash', at: 'each-server' } } as const;
+    const { pool, session, clock, warnings } = started([{ state: { job } }], 1_000);
+    clock.runFor(300_000);
+    expect([session.closed, session.finishedJobCount, pool.crashCount]).toEqual([undefined, 1, 19]);
+    expect(warnings('servers lost during session')).toHaveLength(18);
+    expect(warnings('servers lost during session').at(-1)).toMatch(/still advances, but has lost 19 servers/);
+  });
+
+  test('gives up five servers after it has got stuck', () => {
+    const job = { stepsLeft: 100, stepMs: 300, failure: { kind: 'crash', at: 10 } } as const;
+    const { pool, session, clock } = started([{ state: { job } }], 1_000);
+    for (let count = 0; count < 6; count++) {
+      pool.kill(serverOf(session));
+      clock.runFor(4_000);
+    }
+    clock.runFor(120_000);
+    expect([session.closed?.code, pool.crashCount]).toEqual(['gave-up', 5]);
+  });
+});
+
+test('an upload survives ten servers that each commit for only half a second', () => {
+  const { pool, session, clock } = started(many(300, { workMs: 50, state: {} }), 1_000);
+  for (let count = 0; count < 10; count++) {
+    pool.kill(serverOf(session));
+    clock.runFor(100);
+    clock.runUntil(() => serverOf(session) !== undefined, 60_000);
+    clock.runFor(400);
   }
-  clock.runFor(90_000);
-  expect([session.closed?.code, session.finishedJobCount]).toEqual([code, finishedCount]);
+  clock.runFor(60_000);
+  expect([session.closed, session.engine.state.messagesQueued]).toEqual([undefined, 0]);
+});
+
+describe.each([25_000, 40_000, 70_000])("an outage of the client's network for %i ms", (outageMs) => {
+  const slowStep = [{ state: { job: { stepsLeft: 1, stepMs: 200_000 } } }];
+
+  test('is no loss, even without a checkpoint in between', () => {
+    const { session, clock, warnings } = started(slowStep);
+    for (let count = 0; count < 7; count++) {
+      session.loseNetwork(outageMs);
+      session.breakConnections();
+      clock.runFor(outageMs + 30_000);
+    }
+    clock.runFor(200_000);
+    expect([session.closed, session.finishedJobCount]).toEqual([undefined, 1]);
+    expect(warnings('servers lost during session')).toEqual([]);
+  });
+
+  test('does not end a job that has just lost a server', () => {
+    const { pool, session, clock } = started(slowStep);
+    pool.kill(serverOf(session));
+    clock.runFor(2_000);
+    session.loseNetwork(outageMs);
+    session.breakConnections();
+    clock.runFor(outageMs + 300_000);
+    expect([session.closed, session.finishedJobCount]).toEqual([undefined, 1]);
+  });
 });
 
 test.each([

@@ -1,6 +1,7 @@
 // The library's handlers, clients and hooks in virtual time, with default timeouts, on servers that a supervisor restarts.
 import { once } from 'node:events';
 import { newCallClient, sealOf } from '@rserpool/testkit';
+import { SteadyClock } from '@rserpool/pool-engine/internal';
 import { PoolWorld } from '@rserpool/virtual-network';
 import type { Host } from '@rserpool/pool-engine';
 import { liveStream } from '../../../../packages/rpc/src/index.ts';
@@ -44,6 +45,7 @@ function shopClass({ host, onRun, crash }: Server) {
     }
 
     async *events(_: undefined, call: Call): AsyncGenerator<string> {
+      onRun('events');
       liveStream(call);
       yield 'snapshot';
       await once(call.signal, 'abort');
@@ -90,6 +92,8 @@ export class PoisonedPool {
   readonly runs: string[] = [];
   /** The servers that calls have killed, in order. */
   readonly victims: string[] = [];
+  /** The server at which a handler has last started. */
+  lastUsed = '';
   readonly #restartMs: number;
   readonly #dyingMs: number;
   readonly #hasState: boolean;
@@ -117,13 +121,18 @@ export class PoisonedPool {
       this.#die(name);
       return new Promise(() => undefined);
     };
-    const onRun = (method: string): void => void this.runs.push(method);
+    const onRun = (method: string): void => {
+      this.runs.push(method);
+      this.lastUsed = name;
+    };
+    const elementId = this.world.clock.randomStream('identifiers').nextUint32();
     const element = this.world.startElement(name, {
-      ...{ pool: 'shop', registrars, seal: sealOf(this.world) },
+      ...{ pool: 'shop', elementId, registrars, seal: sealOf(this.world) },
       service: (context) => {
         const Class = shopClass({ host: context.host, onRun, crash });
         const served = this.#hasState ? Class : new Class();
-        return serviceOf({ onSealed: () => undefined }, context, served, { methods });
+        const identity = { elementId: elementId, steadyClock: new SteadyClock(context.host) };
+        return serviceOf({ onSealed: () => undefined }, { ...context, identity }, served, { methods });
       },
     });
   }

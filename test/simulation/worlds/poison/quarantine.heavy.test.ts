@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ClientHook } from '../../../../packages/rpc/src/index.ts';
 import { PoisonedPool, endOf, readAll, retrying, watch } from './poisoned-pool.ts';
+import type { Shop } from './poisoned-pool.ts';
 
 const seeds = [1, 2, 3, 4, 5];
 
@@ -67,6 +68,7 @@ test('closing the client ends a call in its pause', async () => {
   expect([end, pool.victims.length]).toEqual(['closed', 2]);
 });
 
+// The client cannot tell this from an outage of its own network, so the call does not blame itself.
 test('a server is spared without a registrar', async () => {
   const pool = new PoisonedPool();
   const end = await pool.play(async () => {
@@ -75,7 +77,91 @@ test('a server is spared without a registrar', async () => {
     pool.world.kill('r', 'machine');
     return endOf(session.kill());
   });
-  expect([end, pool.untouched.length]).toEqual(['gave-up', 1]);
+  expect([end, pool.untouched.length]).toEqual(['timeout', 1]);
+});
+
+test('a stream that has delivered items takes the spared server after 15 s', async () => {
+  const pool = new PoisonedPool({ restartMs: Infinity });
+  const waitsMs = await pool.play(async () => {
+    const client = pool.connect();
+    const stream = client.session().events()[Symbol.asyncIterator]();
+    await stream.next();
+    const waits = [];
+    for (let count = 0; count < 2; count++) {
+      const lostAtMs = pool.world.clock.nowMs;
+      pool.kill(pool.lastUsed);
+      await stream.next();
+      waits.push(pool.world.clock.nowMs - lostAtMs);
+    }
+    return waits;
+  });
+  expect(waitsMs[0]).toBeLessThan(500);
+  expect(waitsMs[1]).toSatisfy((waitMs) => waitMs > 15_000 && waitMs < 18_500);
+});
+
+test("a call outlasts seven outages of its client's network", async () => {
+  const pool = new PoisonedPool();
+  const end = await pool.play(async () => {
+    const ending = endOf(pool.connect().session().work(60_000, { timeoutMs: 590_000 }));
+    for (let count = 0; count < 7; count++) {
+      await pool.sleep(20_000);
+      for (const name of ['r', ...pool.names]) pool.world.cut('u0', name);
+      await pool.sleep(30_000);
+      for (const name of ['r', ...pool.names]) pool.world.heal('u0', name);
+    }
+    return ending;
+  });
+  expect([end, pool.runs.length]).toEqual(['done', 8]);
+});
+
+describe('a retry loop', () => {
+  type Attempt = (count: number) => [input: number, options: object];
+
+  test.each<[string, Attempt]>([
+    ['the same input', () => [10, { timeoutMs: 5_000 }]],
+    ['the same key and another input', (count) => [10 + count, { key: 'order', timeoutMs: 5_000 }]],
+    ['one attempt for each call', () => [10, { maxDeliveryAttempts: 1 }]],
+  ])('with %s leaves the spared server alive', async (_name, attempt) => {
+    const pool = new PoisonedPool({ restartMs: Infinity, hasState: false });
+    await pool.play(async () => {
+      const { direct } = pool.connect();
+      for (let count = 0; count < 5; count++) await endOf(direct.kill(...attempt(count)));
+    });
+    expect(pool.victims).toHaveLength(2);
+  });
+
+  async function afterTwoLosses(scene: (pool: PoisonedPool, direct: Shop) => Promise<unknown>) {
+    const pool = new PoisonedPool({ restartMs: Infinity, hasState: false });
+    return pool.play(async () => {
+      const { direct } = pool.connect();
+      void endOf(direct.work(1_000, { timeoutMs: 5_000 }));
+      for (let count = 0; count < 2; count++) {
+        await pool.sleep(500);
+        pool.kill(pool.lastUsed);
+      }
+      return scene(pool, direct);
+    });
+  }
+
+  test('holds back no other input, and the same one only for a minute', async () => {
+    const ends = await afterTwoLosses(async (pool, direct) => {
+      await pool.sleep(5_000);
+      const early = await Promise.all([endOf(direct.work(999)), endOf(direct.work(1_000))]);
+      await pool.sleep(45_000);
+      return [...early, await endOf(direct.work(1_000))];
+    });
+    expect(ends).toEqual(['done', 'gave-up', 'done']);
+  });
+
+  test('is not held back if the same call has succeeded meanwhile', async () => {
+    const ends = await afterTwoLosses(async (pool, direct) => {
+      await pool.sleep(500);
+      const beside = await endOf(direct.work(1_000));
+      await pool.sleep(5_000);
+      return [beside, await endOf(direct.work(1_000))];
+    });
+    expect(ends).toEqual(['done', 'done']);
+  });
 });
 
 test('servers that a call has lost only through broken connections take it again', async () => {

@@ -1,5 +1,6 @@
 // What `serve` and `connect` put together, on the hosts of a virtual world.
 import { CallScheduler, CallServer } from '@rserpool/rpc-engine';
+import type { ServedSessionOptions } from '@rserpool/pool-engine';
 import type { JournalCipher } from '@rserpool/rpc-engine';
 import { ServedSession, plainCookies } from '@rserpool/pool-engine';
 import type { Message } from '@rserpool/pool-engine';
@@ -31,7 +32,13 @@ export interface ServerWatch {
 
 export function serviceOf(
   watch: ServerWatch,
-  { host, poolHandle, seal, accepts }: ServiceContext,
+  {
+    host,
+    poolHandle,
+    seal,
+    accepts,
+    identity,
+  }: ServiceContext & { readonly identity?: Pick<ServedSessionOptions, 'elementId' | 'steadyClock'> },
   handlers: object,
   options: ServiceOptions<object, unknown>,
 ): ElementService {
@@ -67,7 +74,7 @@ export function serviceOf(
   return {
     sessionCount: 0,
     accept: (association) =>
-      new ServedSession(association, { host, poolHandle, seal: plainCookies }, (session) => {
+      new ServedSession(association, { host, poolHandle, seal: plainCookies, ...identity }, (session) => {
         if (!accepts()) session.reject();
         const server = new CallServer(session, parts);
         const [take, hear] = [server.onMessage.bind(server), watch.listen?.()];

@@ -48,10 +48,10 @@ export interface VisitEnd {
 }
 
 /**
- * Decides which failures of servers count against a session with commits, and when its count starts again.
+ * Decides which failures of servers count against a session with commits, and what is progress.
  *
- * A server has work of the session while a message is uncommitted, and also while `serve` restores the state or runs a job. The count
- * starts again when a server is past that work: it waits for the next message, or commits one that the lost servers did not have. The
+ * A server has work of the session while a message is uncommitted, and also while `serve` restores the state or runs a job. The session
+ * is no suspect any more when a server is past that work: it waits for the next message, or commits one that the lost servers did not have. The
  * commit of the suspected message is not enough, because that message may start the job that crashes.
  */
 export class CommitLosses {
@@ -75,6 +75,7 @@ export class CommitLosses {
 
   /** A server has answered the Hello, and was sent the state if there is one. */
   onVisit(element: SessionElement, hasState: boolean): void {
+    this.#quarantine.onServerReached();
     this.#suspectCount = Math.min(this.#suspectCount, this.#log.length); // requests may have been withdrawn
     this.#visit = {
       element,
@@ -90,7 +91,8 @@ export class CommitLosses {
   onCommit(count: number): void {
     const visit = this.#visit;
     if (visit === undefined) return;
-    this.onProgress();
+    this.#noteProgress(visit);
+    this.#quarantine.onProgress(this.#suspectCount > 0 && visit.progress === 'early' ? 'replay' : 'state');
     const isInBacklog = this.#log.length > 0 && visit.progress === 'lasting';
     visit.hasMovedOn ||= this.#suspectCount === 0 || isInBacklog;
     visit.hasCommitted = true;
@@ -107,16 +109,16 @@ export class CommitLosses {
     else if (visit?.activity !== 'busy') this.#backgroundJobAtMs = this.#host.nowMs();
   }
 
-  /** The state has changed, or messages have left the log. */
+  /** The state has changed without a commit. */
   onProgress(): void {
-    const visit = this.#visit;
-    if (visit === undefined || visit.progress === 'lasting') return;
-    visit.progress = this.#host.nowMs() - visit.beganAtMs >= replayMs ? 'lasting' : 'early';
+    this.#quarantine.onProgress('state');
+    if (this.#visit !== undefined) this.#noteProgress(this.#visit);
   }
 
   /** A message that belongs to no commit. */
   onMessage(): void {
     this.#hasReceived = true;
+    if (this.#log.sentCount === 0) this.#quarantine.onProgress('output');
     const visit = this.#visit;
     if (visit?.activity === 'new') visit.activity = 'busy';
     else if (visit?.activity === 'idle' && this.#log.sentCount === 0) visit.activity = 'sending';
@@ -153,11 +155,17 @@ export class CommitLosses {
     // A minute of service excuses a job or a stream, but not the message that has just arrived.
     if (sentCount > 0 && this.#quarantine.lossCount === 0) this.#quarantine.startAgain();
     const { element, beganAtMs: givenAtMs } = visit;
+    const doubt = {
+      element,
+      givenAtMs,
+      hasProgressed: this.#hasProgressed(visit),
+      hasTimedOut: !end.hasBroken,
+    };
     this.#quarantine.onLoss({
       elementId: element.elementId,
       kind: end.failure,
       work: this.#workText,
-      doubt: end.hasBroken ? { element, givenAtMs, hasProgressed: this.#hasProgressed(visit) } : undefined,
+      doubt: end.failure === 'crash' ? doubt : undefined,
     });
     // All commits arrive before the report of an exception, so any further commit is progress.
     this.#suspectCount = end.failure === 'exception' ? 0 : sentCount;
@@ -173,6 +181,11 @@ export class CommitLosses {
 
   get #isStream(): boolean {
     return this.#hasReceived || this.#committedCount + this.#log.length === 0;
+  }
+
+  #noteProgress(visit: Visit): void {
+    if (visit.progress === 'lasting') return;
+    visit.progress = this.#host.nowMs() - visit.beganAtMs >= replayMs ? 'lasting' : 'early';
   }
 
   #hasProgressed({ progress, beganAtMs }: Visit): boolean {

@@ -1,7 +1,7 @@
 import type { Host } from '../../port/host.ts';
 import type { ReadableParts } from './cookie-seal.ts';
 import { readableParts, withPublicPart } from './parted-cookie-format.ts';
-import { isChangeOf, join, joinedHeaderBytes } from './sealed-cookie-format.ts';
+import { isChangeOf, join, joinedHeaderBytes, sameBytes } from './sealed-cookie-format.ts';
 
 /**
  * Stores the last cookie that a pool user has received, as RFC 5352 section 3.8 requires. If that one has only what has changed, the last
@@ -114,6 +114,7 @@ export class CookieStore {
    */
   fillIn(publicPart: Uint8Array): boolean {
     if (this.#parts === undefined) return false;
+    if (sameBytes(publicPart, this.#parts.public)) return true;
     const sizeBytes = this.#sizeBytes - this.#parts.public.length + publicPart.length;
     if (sizeBytes > this.#maxBytes) return false;
     this.#parts = { immutable: this.#parts.immutable, public: new Uint8Array(publicPart) };

@@ -19,13 +19,22 @@ const maxNamedServers = 5;
 export interface LossCounts {
   /** All servers that have failed while they had the work. */
   readonly total: number;
-  /** The losses in a row: those since the count last started again. `maxDeliveryAttempts` limits this number. */
+  /** The losses in a row at the same point of the work. `maxDeliveryAttempts` limits this number. */
   readonly recent: number;
   /** How long servers have carried the work since the last loss. Stops at {@link recoveryMs}. */
   readonly carriedMs: number;
   /** The server that the work has to stay off once it has outlived two losses. */
   readonly survivor?: Survivor | undefined;
 }
+
+/** What work has achieved at a server. */
+export type Progress =
+  /** A new checkpoint or commit. The count starts again, and the work may take the spared server in the end. */
+  | 'state'
+  /** Commits that the last server may have made too, and lost in its crash. The count starts again, but the spared server stays spared. */
+  | 'replay'
+  /** Items of a stream or recorded steps, which can go on for ever. The count stays, but the work may take the spared server in the end. */
+  | 'output';
 
 export interface PoisonRuleOptions {
   readonly maxDeliveryAttempts: number;
@@ -46,7 +55,7 @@ export interface Loss {
  *
  * After its first loss, the work fails over at once. From the second in a row it is a suspect: it pauses for a random time, and stays off
  * one server that has outlived two of its losses. It is given up at `maxDeliveryAttempts`, or if no other server takes it within
- * {@link otherServerTimeoutMs}.
+ * {@link otherServerTimeoutMs}. {@link Progress} lifts those two limits, so work that advances is never given up.
  *
  * The class only decides. `Quarantine` adds timers, lookups and probes for the clients that have a pool user.
  */
@@ -54,10 +63,15 @@ export class PoisonRule {
   readonly #options: PoisonRuleOptions;
   #total: number;
   #recent: number;
+  /** The losses in a row before `recent`: before the work has last advanced, or of the work that this one repeats. */
+  #earlier = 0;
   #carriedMs: number;
   #serverNames: readonly string[] = [];
   #survivors: Survivors;
   #spared: number | undefined;
+  #progress = new Set<Progress>();
+  /** Between the last two losses. */
+  #progressBefore = new Set<Progress>();
   /** Where the last pause was in its range, from 0 to 1. */
   #pauseShare: number | undefined;
 
@@ -96,7 +110,7 @@ export class PoisonRule {
 
   /** Whether the work has to pause after a loss, and to stay off the spared server. */
   get isSuspect(): boolean {
-    return this.#recent >= firstSuspectLoss;
+    return this.#lossesInRow >= firstSuspectLoss;
   }
 
   /** Whether the work has to be given up. */
@@ -104,9 +118,14 @@ export class PoisonRule {
     return this.#recent >= this.#options.maxDeliveryAttempts;
   }
 
-  /** Whether the last loss is reported: the second in a row is, and so is the first if it ends the work. */
+  /** Whether the last loss is reported. The second in a row is, each one after the work has advanced, and the first if it ends the work. */
   get deservesWarning(): boolean {
-    return this.#recent === Math.min(firstSuspectLoss, this.#options.maxDeliveryAttempts);
+    return this.#recent === 1 ? this.isSuspect || this.isExhausted : this.#recent === firstSuspectLoss;
+  }
+
+  /** Whether the work takes the spared server, instead of giving up, when no other has come in time. */
+  get mayTakeSpared(): boolean {
+    return [...this.#progressBefore, ...this.#progress].some((progress) => progress !== 'replay');
   }
 
   /** False if its servers have only thrown, so that there is nothing to choose in {@link chooseSpared}. */
@@ -135,6 +154,22 @@ export class PoisonRule {
       chooseAmong(listed.filter((elementId) => failed?.has(elementId) !== true)) ?? chooseAmong(listed);
   }
 
+  /** The work repeats one that has failed. It is as much a suspect, but has its own attempts. */
+  inherit(failed: PoisonRule): void {
+    this.#earlier = failed.#lossesInRow;
+    this.#survivors = failed.#survivors.copy();
+  }
+
+  /** The work may go to any server, until another one has outlived two of its losses. */
+  releaseSpared(): void {
+    this.#survivors = new Survivors();
+    this.#spared = undefined;
+  }
+
+  onProgress(progress: Progress): void {
+    this.#progress.add(progress);
+  }
+
   /**
    * A loss after a minute of service does not count. So an old stream stays one loss behind a culprit that follows it from server to
    * server, and outlasts it.
@@ -144,9 +179,13 @@ export class PoisonRule {
     const isForgiven = this.#carriedMs >= recoveryMs;
     this.#total++;
     this.#carriedMs = 0;
-    if (this.#recent === 0) this.#survivors = new Survivors();
-    if (this.#recent === 0 || this.#spared === servers?.lostId) this.#spared = undefined;
+    this.#progressBefore = this.#progress;
+    this.#progress = new Set();
+    if (this.#lossesInRow === 0) this.releaseSpared();
     if (isForgiven) return 0;
+    if (this.#progressBefore.has('state') || this.#progressBefore.has('replay'))
+      this.#restartCount(this.#lossesInRow);
+    if (this.#spared === servers?.lostId) this.#spared = undefined;
     this.#recent++;
     if (serverName !== undefined)
       this.#serverNames = [...this.#serverNames, serverName].slice(-maxNamedServers);
@@ -178,7 +217,15 @@ export class PoisonRule {
    */
   onCarried(durationMs: number): void {
     this.#carriedMs = Math.min(recoveryMs, this.#carriedMs + durationMs);
-    if (this.#carriedMs < recoveryMs) return;
+    if (this.#carriedMs >= recoveryMs) this.#restartCount(0);
+  }
+
+  get #lossesInRow(): number {
+    return this.#earlier + this.#recent;
+  }
+
+  #restartCount(earlier: number): void {
+    this.#earlier = earlier;
     this.#recent = 0;
     this.#serverNames = [];
   }
@@ -192,10 +239,8 @@ export class PoisonRule {
   #drawPauseMs(): number {
     const previous = this.#recent === mirroredLoss ? this.#pauseShare : undefined;
     this.#pauseShare = previous === undefined ? this.#options.random() : 1 - previous;
-    const longestMs = Math.min(
-      longestPauseMs.max,
-      longestPauseMs.min * 2 ** (this.#recent - firstSuspectLoss),
-    );
+    const doublings = Math.max(0, this.#recent - firstSuspectLoss);
+    const longestMs = Math.min(longestPauseMs.max, longestPauseMs.min * 2 ** doublings);
     return longestMs * (0.25 + 0.75 * this.#pauseShare);
   }
 }

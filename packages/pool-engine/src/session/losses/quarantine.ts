@@ -9,6 +9,8 @@ import type { ProbeOptions } from './server-probe.ts';
 export const streamProgressMs = 1_000;
 /** A list that comes later after a loss may name the replacement of the lost server, which has not outlived that loss. */
 const witnessTimeoutMs = 250;
+/** A server that has kept running, and still answers only this long after its loss, was out of reach. */
+const outageMs = 3_000;
 
 const nobody: ReadonlySet<number> = new Set();
 
@@ -31,9 +33,15 @@ interface Doubt {
   readonly givenAtMs: number;
   /** Whether the work has got on there. */
   readonly hasProgressed: boolean;
+  /** Whether the client has stopped waiting for the work. Only an outage excuses that, since the work may hang at a healthy server. */
+  readonly hasTimedOut?: boolean;
 }
 
-type DoubtfulLoss = Doubt & Pick<ServerLoss, 'serverName'>;
+interface DoubtfulLoss extends Doubt {
+  readonly serverName: string;
+  readonly lostAtMs: number;
+  probe?: Timer;
+}
 
 /** No callback is called inside {@link Quarantine.hold}. */
 export interface QuarantineOwner {
@@ -41,8 +49,8 @@ export interface QuarantineOwner {
   onPauseEnded(): void;
   /** No server other than the spared one has taken the work in time, so it fails with `gave-up`. */
   onNoOtherServer(): void;
-  /** In place of that, if all survivors have gone meanwhile. The pool is simply down, so the usual waiting applies. */
-  onNothingSpared?(): void;
+  /** In place of that: the work may take the spared server, or the pool is simply down or out of reach. The usual waiting applies. */
+  onWaitEnded?(): void;
 }
 
 /**
@@ -53,27 +61,23 @@ export interface QuarantineOwner {
  * may have broken.
  *
  * A lost server has survived if it says that it has been running without a stall since before it got the work. One that has restarted, or
- * that the work has blocked, cannot say so. Such a loss is taken back if the work has made progress there. Otherwise it still counts, so
- * that work ends whose connection always breaks, but it is no reason to spare a server.
+ * that the work has blocked, cannot say so. Such a loss is taken back if the network was down, or if the work has made progress there.
+ * Otherwise it still counts, so that work ends whose connection always breaks, but it is no reason to spare a server.
  */
 export class Quarantine {
+  /** Report losses to the quarantine, and progress to the rule. */
+  readonly rule: PoisonRule;
   readonly #options: QuarantineOptions;
-  readonly #rule: PoisonRule;
   #pauseEndsAtMs = -Infinity;
   /** The lookup for the servers that were running at the last loss. */
   #witnessLookup: Timer | undefined;
   readonly #doubtful = new Set<DoubtfulLoss>();
-  #probes: Timer[] = [];
   #survivedCount = 0;
 
   constructor(options: QuarantineOptions, from?: LossCounts) {
     const { host, maxDeliveryAttempts } = options;
     this.#options = options;
-    this.#rule = new PoisonRule({ maxDeliveryAttempts, random: () => host.randomUint32() / 2 ** 32 }, from);
-  }
-
-  get rule(): Omit<PoisonRule, 'onLoss'> {
-    return this.#rule;
+    this.rule = new PoisonRule({ maxDeliveryAttempts, random: () => host.randomUint32() / 2 ** 32 }, from);
   }
 
   get pauseEndsAtMs(): number {
@@ -87,22 +91,27 @@ export class Quarantine {
 
   onLoss({ elementId, serverName, kind, doubt }: ServerLoss): void {
     const { host, selector, poolHandle } = this.#options;
-    const rule = this.#rule;
+    const { rule } = this;
     const runningIds = selector.rankingOf?.(poolHandle)?.known ?? nobody;
     const servers = kind === 'crash' ? { lostId: elementId, runningIds } : undefined;
     this.#pauseEndsAtMs = host.nowMs() + rule.onLoss({ serverName, servers });
     this.#witnessLookup?.cancel();
     this.stop();
     if (rule.isExhausted) return;
-    if (!rule.isSuspect) {
+    if (rule.recent <= 1) {
       this.#doubtful.clear();
       this.#survivedCount = 0;
     }
     if (rule.recent === 0) return;
     if (kind === 'crash') this.#lookUpWitnesses();
-    if (doubt !== undefined) this.#doubtful.add({ ...doubt, serverName });
-    // An answer would change nothing for a first loss without progress.
-    if (rule.isSuspect || doubt?.hasProgressed === true) this.#askLostServers();
+    if (doubt !== undefined) this.#doubtful.add({ ...doubt, serverName, lostAtMs: host.nowMs() });
+    for (const loss of this.#doubtful) this.#ask(loss);
+  }
+
+  /** The work has reached a server. If the client's network was down, the lost servers can answer now. */
+  onServerReached(): void {
+    const nowMs = this.#options.host.nowMs();
+    for (const loss of this.#doubtful) if (nowMs - loss.lostAtMs >= outageMs) this.#ask(loss);
   }
 
   /**
@@ -113,16 +122,21 @@ export class Quarantine {
     const { host } = this.#options;
     const steps: Timer[] = [];
     let isCancelled = false;
-    const chooseAfter = (delayMs: number, onChosen: () => void): void => {
-      const choose = (): void => void steps.push(this.#chooseSpared(() => isCancelled || onChosen()));
+    const chooseAfter = (delayMs: number, onChosen: (listed: readonly number[]) => void): void => {
+      const choose = (): void =>
+        void steps.push(this.#chooseSpared((listed) => isCancelled || onChosen(listed)));
       steps.push(host.setTimer(delayMs, choose));
     };
-    const onTimeout = (): void => {
-      if (this.#rule.spared === undefined) owner.onNothingSpared?.();
-      else owner.onNoOtherServer();
+    const onTimeout = (listed: readonly number[]): void => {
+      if (this.rule.mayTakeSpared) this.rule.releaseSpared();
+      if (this.rule.spared === undefined) owner.onWaitEnded?.();
+      else if (this.#mayBeCutOff(listed)) {
+        chooseAfter(otherServerTimeoutMs, onTimeout);
+        owner.onWaitEnded?.();
+      } else owner.onNoOtherServer();
     };
     chooseAfter(Math.max(0, this.#pauseEndsAtMs - host.nowMs()), () => {
-      if (this.#rule.spared !== undefined) chooseAfter(otherServerTimeoutMs, onTimeout);
+      if (this.rule.spared !== undefined) chooseAfter(otherServerTimeoutMs, onTimeout);
       owner.onPauseEnded();
     });
     return {
@@ -135,24 +149,29 @@ export class Quarantine {
 
   /** Cancels the probes. The next loss starts them again. */
   stop(): void {
-    for (const probe of this.#probes) probe.cancel();
-    this.#probes = [];
+    for (const { probe } of this.#doubtful) probe?.cancel();
   }
 
-  /** The servers of earlier losses are asked again, since the network may have healed. */
-  #askLostServers(): void {
-    this.#probes = Array.from(this.#doubtful, (loss) =>
-      probeServer(this.#options, loss.element, (steadySinceMs) => {
-        if (steadySinceMs <= loss.givenAtMs) this.#onSurvived(loss);
-      }),
-    );
+  /** Registrars soon remove a dead server. One that is still listed may be running, behind a network that is down. */
+  #mayBeCutOff(listed: readonly number[]): boolean {
+    const last = [...this.#doubtful].at(-1);
+    return last !== undefined && listed.includes(last.element.elementId);
   }
 
-  #onSurvived(loss: DoubtfulLoss): void {
-    this.#doubtful.delete(loss);
-    if (loss.hasProgressed) this.#rule.takeBack(loss.serverName);
+  #ask(loss: DoubtfulLoss): void {
+    loss.probe?.cancel();
+    loss.probe = probeServer(this.#options, loss.element, (steadySinceMs) => {
+      this.#doubtful.delete(loss);
+      if (steadySinceMs <= loss.givenAtMs) this.#onSurvived(loss);
+    });
+  }
+
+  #onSurvived({ element, serverName, lostAtMs, hasProgressed, hasTimedOut }: DoubtfulLoss): void {
+    const wasOutage = this.#options.host.nowMs() - lostAtMs >= outageMs;
+    if (hasTimedOut === true && !wasOutage) return;
+    if (wasOutage || hasProgressed) this.rule.takeBack(serverName);
     else this.#survivedCount++;
-    this.#rule.onSurvived(loss.element.elementId);
+    this.rule.onSurvived(element.elementId);
   }
 
   /** The cache may be old, or have only a part of the pool. All work that a client loses at one server shares one request to the registrar. */
@@ -160,21 +179,21 @@ export class Quarantine {
     const { host } = this.#options;
     const untilMs = host.nowMs() + witnessTimeoutMs;
     this.#witnessLookup = this.#list((listed) => {
-      if (host.nowMs() <= untilMs) this.#rule.onRunning(new Set(listed));
+      if (host.nowMs() <= untilMs) this.rule.onRunning(new Set(listed));
     });
   }
 
-  #chooseSpared(onChosen: () => void): Timer {
+  #chooseSpared(onChosen: (listed: readonly number[]) => void): Timer {
     const { selector, poolHandle } = this.#options;
     return this.#list((listed) => {
-      this.#rule.chooseSpared(listed, selector.rankingOf?.(poolHandle)?.avoided ?? nobody);
-      onChosen();
+      this.rule.chooseSpared(listed, selector.rankingOf?.(poolHandle)?.avoided ?? nobody);
+      onChosen(listed);
     });
   }
 
   #list(onListed: (elementIds: readonly number[]) => void): Timer {
     const { selector, poolHandle } = this.#options;
-    if (selector.listAll !== undefined && this.#rule.hasLostServers)
+    if (selector.listAll !== undefined && this.rule.hasLostServers)
       return selector.listAll(poolHandle, (elements) => onListed(elements.map(({ elementId }) => elementId)));
     onListed([]);
     return { cancel: () => undefined };

@@ -4,6 +4,7 @@ import { backOffMs, withJitterMs } from '../../timer/back-off.ts';
 import type { ElementSearch } from '../search/element-search.ts';
 import type { SessionEngineOptions } from '../session-options.ts';
 import { otherServerTimeoutMs } from './poison-rule.ts';
+import type { Progress } from './poison-rule.ts';
 import { Quarantine, survivedText } from './quarantine.ts';
 import type { ServerLoss } from './quarantine.ts';
 
@@ -58,7 +59,7 @@ export class SessionQuarantine {
     this.#owner = owner;
   }
 
-  /** The losses in a row. */
+  /** The losses in a row since the work has last advanced. */
   get lossCount(): number {
     return this.#quarantine?.rule.recent ?? 0;
   }
@@ -79,7 +80,7 @@ export class SessionQuarantine {
   /** Why the session is without a server, if that is because of its losses. */
   get problem(): string | undefined {
     if (this.#hold === undefined || this.#owner.hasServer()) return undefined;
-    const failures = `${this.#work} has failed at ${this.lossCount} servers in a row`;
+    const failures = this.#failuresText;
     if (this.#hold.phase === 'pausing') return `${failures}, so the session pauses`;
     if (this.spared === undefined) return undefined;
     return `${failures}, so the session stays off server ${idText(this.spared)}, and waits ${otherServerTimeoutMs} ms for another one`;
@@ -97,6 +98,14 @@ export class SessionQuarantine {
     this.#quarantine?.rule.onCarried(durationMs);
   }
 
+  onProgress(progress: Progress): void {
+    this.#quarantine?.rule.onProgress(progress);
+  }
+
+  onServerReached(): void {
+    this.#quarantine?.onServerReached();
+  }
+
   /** A server has answered in time, so the back-off starts again. */
   onAnswered(): void {
     this.#timeoutsInARow = 0;
@@ -107,6 +116,7 @@ export class SessionQuarantine {
     this.#work = work;
     this.#quarantine ??= new Quarantine({ ...this.#options, hasCommits: true });
     this.#quarantine.onLoss({ ...loss, serverName: idText(loss.elementId) });
+    this.#options.onLoss();
     if (!this.#quarantine.rule.deservesWarning) return;
     this.#warn(
       'servers lost during session',
@@ -157,8 +167,12 @@ export class SessionQuarantine {
   }
 
   get #failuresText(): string {
+    const rule = this.#quarantine?.rule;
+    const names = this.#serverNames.join(', ');
+    if (rule?.isSuspect === true && rule.recent === 1)
+      return `${this.#work} still advances, but has lost ${rule.total} servers (the last was ${names})`;
     const count = this.lossCount === 1 ? '1 server' : `${this.lossCount} servers in a row`;
-    return `${this.#work} has failed at ${count} (${this.#serverNames.join(', ')})`;
+    return `${this.#work} has failed at ${count} (${names})`;
   }
 
   get #serverNames(): readonly string[] {

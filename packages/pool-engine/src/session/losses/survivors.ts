@@ -1,6 +1,8 @@
 /** From this loss in a row on, the work may be what kills its servers. */
 export const firstSuspectLoss = 2;
 
+/** Work that advances can lose any number of servers. */
+const maxKeptLosses = 5;
 /** No server has this identifier. */
 const unknownId = 0;
 
@@ -22,7 +24,7 @@ export interface Survivor {
  * so it has outlived only the later losses.
  */
 export class Survivors {
-  readonly #losses: Loss[] = [];
+  #losses: Loss[] = [];
 
   /** @param inherited a server that has outlived the work's losses at another client */
   constructor(inherited?: Survivor) {
@@ -40,9 +42,15 @@ export class Survivors {
     return [...(this.#losses.at(-1)?.witnesses.at(-1) ?? [])];
   }
 
+  copy(): Survivors {
+    const copy = new Survivors();
+    copy.#losses = [...this.#losses];
+    return copy;
+  }
+
   /** @param known the servers that the client knew at the loss */
   addLoss(lostId: number, known: ReadonlySet<number>): void {
-    this.#losses.push({ lostId, witnesses: [known] });
+    this.#losses = [...this.#losses, { lostId, witnesses: [known] }].slice(-maxKeptLosses);
   }
 
   /** Forgets the last loss of a server that has survived it. */
