@@ -23,7 +23,12 @@ export interface Order {
   readonly workMs?: number;
   readonly failure?: Failure;
   /** The session's next state. */
-  readonly state?: { readonly job?: Job; readonly crashesRestore?: boolean };
+  readonly state?: {
+    readonly job?: Job;
+    readonly crashesRestore?: boolean;
+    /** Each server adds this to the count of restores, and saves the result at once. */
+    readonly restores?: { readonly count: number; readonly increment: number };
+  };
 }
 
 type ServerContext = ServiceContext & { readonly steadyClock: SteadyClock };
@@ -76,6 +81,12 @@ class OrderServer {
         onNewSession: () => this.#continueWith({}),
         onState: (bytes) => {
           const state = decode(bytes) as State;
+          if (state.restores !== undefined) {
+            const { count, increment } = state.restores;
+            this.engine.checkpoint(
+              jsonBytes({ ...state, restores: { count: count + increment, increment } }),
+            );
+          }
           if (state.crashesRestore === true) this.#fail('crash');
           else this.#continueWith(state);
         },

@@ -27,6 +27,10 @@ export const poisons = {
     { failure: 'crash' },
     {},
   ],
+  'a message, after a new checkpoint at each server': [
+    { state: { restores: { count: 0, increment: 1 } } },
+    { failure: 'crash', workMs: 50 },
+  ],
   'a job, before the commit of its request has left': job({ kind: 'crash', at: 20 }, { stepMs: 5 }),
   'a job, before its first checkpoint': job({ kind: 'crash', at: 20 }),
   'a job, at a later step': job({ kind: 'crash', at: 5 }, { stepMs: 200 }),

@@ -92,7 +92,7 @@ export class CommitLosses {
     const visit = this.#visit;
     if (visit === undefined) return;
     this.#noteProgress(visit);
-    this.#quarantine.onProgress(this.#suspectCount > 0 && visit.progress === 'early' ? 'replay' : 'state');
+    this.#quarantine.onProgress(this.#mayBeReplay(visit) ? 'replay' : 'state');
     const isInBacklog = this.#log.length > 0 && visit.progress === 'lasting';
     visit.hasMovedOn ||= this.#suspectCount === 0 || isInBacklog;
     visit.hasCommitted = true;
@@ -109,10 +109,12 @@ export class CommitLosses {
     else if (visit?.activity !== 'busy') this.#backgroundJobAtMs = this.#host.nowMs();
   }
 
-  /** The state has changed without a commit. */
+  /** The state has changed without a commit. That says nothing of a suspected message, which the server may be about to read. */
   onProgress(): void {
-    this.#quarantine.onProgress('state');
-    if (this.#visit !== undefined) this.#noteProgress(this.#visit);
+    const visit = this.#visit;
+    if (visit === undefined) return;
+    this.#noteProgress(visit);
+    if (!this.#mayBeReplay(visit)) this.#quarantine.onProgress('state');
   }
 
   /** A message that belongs to no commit. */
@@ -181,6 +183,10 @@ export class CommitLosses {
 
   get #isStream(): boolean {
     return this.#hasReceived || this.#committedCount + this.#log.length === 0;
+  }
+
+  #mayBeReplay(visit: Visit): boolean {
+    return this.#suspectCount > 0 && visit.progress === 'early';
   }
 
   #noteProgress(visit: Visit): void {

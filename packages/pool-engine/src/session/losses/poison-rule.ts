@@ -31,7 +31,7 @@ export interface LossCounts {
 export type Progress =
   /** A new checkpoint or commit. The count starts again, and the work may take the spared server in the end. */
   | 'state'
-  /** Commits that the last server may have made too, and lost in its crash. The count starts again, but the spared server stays spared. */
+  /** Commits that the last server may have made too, and lost in its crash. The loss uses up no attempt, but the spared server stays spared. */
   | 'replay'
   /** Items of a stream or recorded steps, which can go on for ever. The count stays, but the work may take the spared server in the end. */
   | 'output';
@@ -63,7 +63,7 @@ export class PoisonRule {
   readonly #options: PoisonRuleOptions;
   #total: number;
   #recent: number;
-  /** The losses in a row before `recent`: before the work has last advanced, or of the work that this one repeats. */
+  /** The losses in a row that `recent` lacks: those before the work has advanced, and those of the work that this one repeats. */
   #earlier = 0;
   #carriedMs: number;
   #serverNames: readonly string[] = [];
@@ -183,10 +183,10 @@ export class PoisonRule {
     this.#progress = new Set();
     if (this.#lossesInRow === 0) this.releaseSpared();
     if (isForgiven) return 0;
-    if (this.#progressBefore.has('state') || this.#progressBefore.has('replay'))
-      this.#restartCount(this.#lossesInRow);
+    if (this.#progressBefore.has('state')) this.#restartCount(this.#lossesInRow);
     if (this.#spared === servers?.lostId) this.#spared = undefined;
-    this.#recent++;
+    if (this.#progressBefore.has('replay') && this.#recent > 0) this.#earlier++;
+    else this.#recent++;
     if (serverName !== undefined)
       this.#serverNames = [...this.#serverNames, serverName].slice(-maxNamedServers);
     if (servers !== undefined) this.#survivors.addLoss(servers.lostId, servers.runningIds);

@@ -168,11 +168,10 @@ export class SessionQuarantine {
 
   get #failuresText(): string {
     const rule = this.#quarantine?.rule;
-    const names = this.#serverNames.join(', ');
     if (rule?.isSuspect === true && rule.recent === 1)
-      return `${this.#work} still advances, but has lost ${rule.total} servers (the last was ${names})`;
+      return `${this.#work} still advances, but has lost ${rule.total} servers (the last was ${this.#serverNames.at(-1)})`;
     const count = this.lossCount === 1 ? '1 server' : `${this.lossCount} servers in a row`;
-    return `${this.#work} has failed at ${count} (${names})`;
+    return `${this.#work} has failed at ${count} (${this.#serverNames.join(', ')})`;
   }
 
   get #serverNames(): readonly string[] {
