@@ -219,4 +219,11 @@ export const sctpAssociationMutations: readonly Mutation[] = [
     from: '    if (this.#takes) this.#application.guarded(() => this.#application.handler?.onWritable?.());\n',
     to: '',
   },
+  {
+    name: 'offer-not-repeated',
+    broken: 'after a collision or a restart, an association stays in one network',
+    file: 'extensions/dynamic-addresses/gained-addresses.ts',
+    from: "block.role === 'opener' ? offeredAddresses(block.link, block.localAddresses) : []",
+    to: '[] as string[]',
+  },
 ];

@@ -15,6 +15,7 @@ import { SctpWorldStatistics } from './sctp-world-statistics.ts';
 import type { SctpWorldCounts } from './sctp-world-statistics.ts';
 import { SctpWorld, addressCheckMs } from './sctp-world.ts';
 import type { SctpWorldObserver } from './sctp-world.ts';
+import { SharedNetworks } from './shared-networks.ts';
 import { Traffic } from './traffic.ts';
 
 export interface SctpWorldOptions {
@@ -46,7 +47,7 @@ const settlingMs = 600_000;
 
 /**
  * Runs the world of one seed: associations, traffic and faults; then healing, until nothing waits; new associations where there are none; and an end
- * in order; all of it watched by {@link AllSctpInvariants}. The seed's {@link ChangingPath} follows.
+ * in order; all of it watched by {@link AllSctpInvariants}. The seed's {@link ChangingPath} and {@link SharedNetworks} follow.
  * @throws WorldViolation when an invariant is broken
  */
 export function runSctpWorld(seed: number, options: SctpWorldOptions = {}): SctpWorldResult {
@@ -129,7 +130,10 @@ class SctpRun {
     const settledMs = clock.nowMs - healedMs;
     this.#connectAnew();
     this.#end();
-    if (this.#options.checkers !== false) this.#runChangingPath();
+    if (this.#options.checkers !== false) {
+      this.#runSmall(new ChangingPath(clock.seed));
+      this.#runSmall(new SharedNetworks(clock.seed));
+    }
     return {
       seed: clock.seed,
       events: clock.eventsRun,
@@ -141,11 +145,10 @@ class SctpRun {
     };
   }
 
-  #runChangingPath(): void {
-    const path = new ChangingPath(this.#world.clock.seed);
+  #runSmall(small: ChangingPath | SharedNetworks): void {
     const { observer } = this.#options;
-    if (observer !== undefined) path.world.observers.push(observer(path.world, this.#plan));
-    path.run();
+    if (observer !== undefined) small.world.observers.push(observer(small.world, this.#plan));
+    small.run();
   }
 
   #start(machine: SctpMachine): void {

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { NodeHost } from '@rserpool/sctp';
+import { NodeHost, nodeHmac } from '@rserpool/sctp';
 import type { RawSocket } from '@rserpool/sctp';
 import type { TransportLimits, TransportTiming } from '../limits.ts';
 import { CLibrary } from '../linux/c-library.ts';
@@ -34,7 +34,14 @@ export class SctpRawTransport extends OwnSctpTransport {
   constructor(openSocket: () => RawSocket, options: SctpRawTransportOptions) {
     const host = new NodeHost(limitedLog(options.log));
     const { limits, timing } = options;
-    super({ host, links: new RawLinks(openSocket, options), limits, timing, ...pathUseOf(options) });
+    super({
+      host,
+      links: new RawLinks(openSocket, options),
+      limits,
+      timing,
+      hmac: nodeHmac,
+      ...pathUseOf(options),
+    });
   }
 
   /** @throws TransportError unavailable without Linux or koffi, permission-denied without CAP_NET_RAW, or invalid-argument */

@@ -3,7 +3,7 @@ import type { ControlBlock } from '../../association/control-block.ts';
 import type { Path } from '../../association/path.ts';
 import type { PacketReader } from '../../packet/packet-reader.ts';
 import { canReach } from '../../port/address-scope.ts';
-import { onePerNetwork, takenAddresses } from '../../port/further-networks.ts';
+import { offeredAddresses, onePerNetwork, takenAddresses } from '../../port/further-networks.ts';
 import { AddressOffers } from './address-offers.ts';
 import type { OwnChanges } from './own-changes.ts';
 
@@ -23,6 +23,9 @@ export interface GainedAddressesOptions {
  * only offered, since it may belong to a bridge that nobody else reaches. A peer that is attached to that network adds its own address there, and
  * the route to that one then uses ours. A further address on a network that the association already has, such as a temporary IPv6 address, is
  * ignored while the earlier one stays.
+ *
+ * A peer takes no offer of an INIT that meets an association of its own, because both sides open at once or the opener has restarted (RFC 9260
+ * section 5.2). The opener cannot tell that from a network that the peer lacks, so all its unused networks count as gained.
  */
 export class GainedAddresses {
   readonly #block: ControlBlock;
@@ -50,7 +53,9 @@ export class GainedAddresses {
     this.#ownChanges = ownChanges;
     this.#offers = peerTakesOffers ? new AddressOffers(block) : undefined;
     this.#alarm = new Alarm(block.host, () => this.#onAlarm());
-    this.#present = block.link.localAddresses;
+    const unused = block.role === 'opener' ? offeredAddresses(block.link, block.localAddresses) : [];
+    this.#present = block.link.localAddresses.filter((address) => !unused.includes(address));
+    if (unused.length > 0) this.onAddressesChanged();
   }
 
   onAddressesChanged(): void {
