@@ -8,6 +8,7 @@ import type {
   Transport,
 } from '@rserpool/wire';
 import { addressesOf, isLoopback } from '../port/addresses.ts';
+import type { AddressedHost } from '../port/addresses.ts';
 
 /** The two ends of a connection. */
 export interface Ends {
@@ -24,6 +25,16 @@ export function isFromThisMachine({ local, remote }: Ends, ownAddresses: readonl
   return remote.addresses.every(
     (address) => isLoopback(address) || ownAddresses.includes(address) || local?.addresses.includes(address),
   );
+}
+
+/**
+ * The addresses that the peer of a connection may register: those that the connection comes from, and all addresses of this machine if
+ * the peer runs here.
+ */
+export function addressesBehind(ends: Ends, host: AddressedHost): readonly IpAddress[] {
+  const { addresses } = ends.remote;
+  const own = host.ownAddresses();
+  return isFromThisMachine(ends, own) ? [...new Set([...addresses, ...own])] : addresses;
 }
 
 export function hasLoopback(transport: Transport): boolean {

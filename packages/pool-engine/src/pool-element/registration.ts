@@ -9,10 +9,18 @@ import type {
   Transport,
 } from '@rserpool/wire';
 import { denialIn } from '../access/denial.ts';
+import { isFromThisMachine } from '../access/loopback.ts';
 import { policyFailureIn } from '../policies/failure-cause.ts';
 import { isInService, isUnfit } from '../handlespace/pool.ts';
 import type { Timer } from '../port/host.ts';
-import { addressesOf, reachableTransport, sharesIpVersion, transportKey } from '../port/addresses.ts';
+import {
+  addressesOf,
+  isWildcard,
+  reachableTransport,
+  sharesIpVersion,
+  transportKey,
+} from '../port/addresses.ts';
+import { defaultRegistrarLimits } from '../registrar/registrar-limits.ts';
 import { retryPausesMs, timeoutsMs } from '../registrar-hunt/registrar-hunt-options.ts';
 import { backOffMs } from '../timer/back-off.ts';
 import { randomElementId, sessionCountField } from './element-context.ts';
@@ -284,9 +292,17 @@ export class Registration {
     this.#setTimer(Math.max(0, this.#grantedAtMs + intervalMs - host.nowMs()), () => this.#send());
   }
 
+  /** An association within this machine does not show which networks lead here, so an SCTP server adds all its addresses, up to the limit. */
   #reachableUserTransport(): Transport {
     const { host, hunt } = this.#context;
-    return reachableTransport(this.#listenTransport, hunt.home?.local, host);
+    const { home } = hunt;
+    const own = reachableTransport(this.#listenTransport, home?.local, host);
+    if (own.protocol !== 'sctp' || home === undefined || !isFromThisMachine(home, host.ownAddresses()))
+      return own;
+    const all = reachableTransport(this.#listenTransport, undefined, host);
+    const addresses = [...new Set([...own.addresses, ...addressesOf(all)])].filter((one) => !isWildcard(one));
+    const maxCount = Math.max(own.addresses.length, defaultRegistrarLimits.maxAddressesPerElement);
+    return { ...own, addresses: addresses.slice(0, maxCount) };
   }
 
   #hasMoved(): boolean {

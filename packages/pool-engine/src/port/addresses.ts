@@ -20,16 +20,6 @@ export function isLoopback(address: IpAddress): boolean {
 }
 
 /**
- * The addresses that the peer of an association may register: those that the association comes from. A peer with only
- * loopback addresses runs on this machine, and may register all addresses of the machine.
- */
-export function addressesBehind(remote: MessageTransport, host: AddressedHost): readonly IpAddress[] {
-  return remote.addresses.every(isLoopback)
-    ? [...remote.addresses, ...host.ownAddresses()]
-    : remote.addresses;
-}
-
-/**
  * Replaces a wildcard address of a local endpoint, for telling a peer how to reach it: by the addresses from which this
  * machine reaches that peer. Loopback addresses mean something else on every other machine, so a peer on this machine
  * is told the machine's other addresses, if there are any. Endpoints without a wildcard stay unchanged.

@@ -1,7 +1,8 @@
 import type { MessageTransport } from '@rserpool/wire';
 import { expect, it } from 'vitest';
 import { VirtualClock, VirtualHost } from '@rserpool/virtual-network';
-import { addressesBehind, credibleTransport, reachableTransport } from '../../src/port/addresses.ts';
+import { addressesBehind } from '../../src/access/loopback.ts';
+import { credibleTransport, reachableTransport } from '../../src/port/addresses.ts';
 
 const own = ['10.0.0.1', 'fd00::1', '172.17.0.1'];
 const host = new VirtualHost(new VirtualClock(1), 'machine', undefined, [], {}, () => own);
@@ -43,7 +44,12 @@ it('a machine without any other address tells its loopback address', () => {
   ]);
 });
 
-it('only who comes from loopback addresses alone may speak for all addresses of this machine', () => {
-  expect(addressesBehind(at('sctp', '127.0.0.1'), host)).toEqual(['127.0.0.1', ...own]);
-  expect(addressesBehind(at('sctp', '10.0.0.7', '127.0.0.1'), host)).toEqual(['10.0.0.7', '127.0.0.1']);
+it('only a peer on this machine may speak for all its addresses', () => {
+  const behind = (local: string, ...remote: string[]) =>
+    addressesBehind({ local: at('sctp', local), remote: at('sctp', ...remote) }, host);
+  expect(behind('127.0.0.1', '127.0.0.1')).toEqual(['127.0.0.1', ...own]);
+  expect(behind('10.0.0.1', '10.0.0.1')).toEqual(own);
+  expect(behind('10.5.0.1', '10.5.0.1')).toEqual(['10.5.0.1', ...own]); // the system hides an interface without a cable
+  expect(behind('10.0.0.1', '10.0.0.7', '127.0.0.1')).toEqual(['10.0.0.7', '127.0.0.1']);
+  expect(behind('10.0.0.1', '10.0.0.7', '172.17.0.1')).toEqual(['10.0.0.7', '172.17.0.1']);
 });

@@ -6,7 +6,9 @@ import type {
   PoolElementParameter,
   Transport,
 } from '@rserpool/wire';
-import { addressesBehind, addressesOf, shareAddress } from '../../port/addresses.ts';
+import { addressesBehind } from '../../access/loopback.ts';
+import type { Ends } from '../../access/loopback.ts';
+import { addressesOf, isLoopback, shareAddress } from '../../port/addresses.ts';
 import type { AddressedHost } from '../../port/addresses.ts';
 
 /** The transports of a registration that can be used. */
@@ -20,12 +22,9 @@ export type AddressCheck =
  * is the source of the registration. If the element names an endpoint at the same addresses itself, that one is used
  * instead, because nobody listens on the source port of a TCP connection.
  */
-export function checkAddresses(
-  element: PoolElementParameter,
-  remote: MessageTransport,
-  host: AddressedHost,
-): AddressCheck {
-  const allowed = addressesBehind(remote, host);
+export function checkAddresses(element: PoolElementParameter, ends: Ends, host: AddressedHost): AddressCheck {
+  const { remote } = ends;
+  const allowed = addressesBehind(ends, host);
   const userTransport = restricted(element.userTransport, allowed);
   if (userTransport === undefined) {
     // Behind a sidecar or NAT the element cannot know where it seems to come from. Only our own have a description, and expect this.
@@ -43,8 +42,15 @@ export function checkAddresses(
   const named =
     asapTransport !== undefined && shareAddress(asapTransport.addresses, allowed)
       ? { ...asapTransport, addresses: common(asapTransport.addresses, allowed) }
-      : remote;
+      : sourceEndpoint(remote, userTransport);
   return { ok: true, userTransport, asapTransport: named };
+}
+
+/** An SCTP association within this machine shows only one of the networks in which other registrars can call the element. */
+function sourceEndpoint(remote: MessageTransport, userTransport: Transport): MessageTransport {
+  if (remote.protocol !== 'sctp' || remote.addresses.some(isLoopback)) return remote;
+  const further = addressesOf(userTransport).filter((address) => !remote.addresses.includes(address));
+  return further.length === 0 ? remote : { ...remote, addresses: [...remote.addresses, ...further] };
 }
 
 /** The transport without foreign addresses; undefined if none is left. */

@@ -1,6 +1,7 @@
 import type { Transport } from '@rserpool/wire';
+import { addressesBehind } from '../../access/loopback.ts';
 import type { Element } from '../../handlespace/element.ts';
-import { addressesBehind, addressesOf, sameMachine } from '../../port/addresses.ts';
+import { addressesOf, sameMachine } from '../../port/addresses.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import type { AsapLink } from './asap-link.ts';
 
@@ -20,7 +21,7 @@ export function identify(core: RegistrarCore, link: AsapLink, element: Element):
   if (registeredBy === link) return 'itself';
   const { asapTransport, userTransport } = element;
   const { port, protocol } = link.channel.remote;
-  const addresses = addressesBehind(link.channel.remote, core.host);
+  const addresses = addressesBehind(link.channel, core.host);
   const comesFrom = (transport: Transport | undefined): boolean =>
     transport !== undefined && sameMachine(addresses, addressesOf(transport));
   const isChecked = core.asap.gate.checksAddresses(link, element.pool.handle, element.elementId);

@@ -152,7 +152,7 @@ export class Registrations {
     const { host, id, settings } = this.#core;
     const { elementId, registrationLifeMs, userTransport, asapTransport, policy } = message.element;
     const check = this.#core.asap.gate.checksAddresses(link, message.poolHandle, elementId)
-      ? checkAddresses(message.element, link.channel.remote, host)
+      ? checkAddresses(message.element, link.channel, host)
       : { ok: true as const, userTransport, asapTransport };
     if (!check.ok) return check;
     const delayMs = oneWayDelayMs(link) ?? unmeasuredDistanceMs(policy, settings.distanceStepMs);
