@@ -189,3 +189,7 @@ export interface TransportPort {
     accept: (association: Association) => AssociationHandler,
   ): Promise<Endpoint>;
 }
+
+/** The cause and the remedy, for a TCP path that is known to carry small messages and no large ones. @internal */
+export const largePacketsLostText =
+  "small messages pass, but large ones stall, as in a tunnel that has a smaller MTU than the hosts and drops ICMP; set 'sysctl net.ipv4.tcp_mtu_probing=2' on both hosts, or clamp TCP's MSS at the tunnel";

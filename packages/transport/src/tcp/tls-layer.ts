@@ -1,10 +1,11 @@
 import type { Socket } from 'node:net';
 import { checkServerIdentity, connect, createSecureContext, createServer } from 'node:tls';
 import type { ConnectionOptions, SecureContext, Server, TLSSocket } from 'node:tls';
-import { TransportError } from '@rserpool/pool-engine';
-import { encodeControlFrame } from '@rserpool/wire';
+import { TransportError, largePacketsLostText } from '@rserpool/pool-engine';
+import { performance } from '@rserpool/runtime';
 import type { TransportLog } from '../transport-log.ts';
 import { chainsToTrustedRoot } from './certificate-chain.ts';
+import { losesLargePackets, refusalMs, refuses } from './handshake-diagnosis.ts';
 import { HandshakeQueue } from './handshake-queue.ts';
 import { RepeatedHandshake, innerOptions } from './repeated-handshake.ts';
 import type { Handshaker, Side } from './repeated-handshake.ts';
@@ -20,9 +21,6 @@ import {
 } from './tls-peer.ts';
 import type { HandshakeRefusal, TlsPeer } from './tls-peer.ts';
 import { withRedactedErrors } from './tls-options.ts';
-
-/** A server that takes longer to hang up has not judged a certificate, but is busy. */
-const refusalMs = 2_000;
 
 type Associate = (socket: Socket) => TcpAssociation;
 
@@ -113,6 +111,7 @@ export class TlsLayer {
       this.#failure = text;
     };
     let isSecure = false;
+    const startedAtMs = performance.now();
     const ended = (error?: NodeJS.ErrnoException): void => {
       if (!association.isOpening) return;
       if (isSecure && (error === undefined || error.syscall !== undefined))
@@ -120,6 +119,10 @@ export class TlsLayer {
           const cause = isDenial ? whyRefused(client) : 'it may be busy, or have ended';
           failed(`the peer hung up after the handshake: ${cause}`, isDenial);
         });
+      else if (error?.code === 'ECONNRESET' && performance.now() - startedAtMs > refusalMs)
+        association.diagnosis = losesLargePackets(to, () => this.#connect(nameCheck, to)).then((isLosing) =>
+          failed(isLosing ? largePacketsLostText : tlsFailureText(error), false),
+        );
       else if (error !== undefined) {
         const isRefused = /ALERT_(?!INTERNAL)/.test(error.code ?? '');
         failed(tlsFailureText(error), isRefused || Boolean(socket.authorizationError));
@@ -296,17 +299,4 @@ export class TlsLayer {
     const present = authoritiesIn(this.#options[side]).publicKeys;
     return [...authoritiesIn(earlier[side]).publicKeys].every((authority) => present.has(authority));
   }
-}
-
-/**
- * In TLS 1.3 the server judges the client after the client has finished, and Node's server then just hangs up, as one that crashes does.
- * Only a server that refuses the client does the same to a second connection.
- */
-function refuses(second: TLSSocket): Promise<boolean> {
-  const hello = encodeControlFrame({ type: 'hello', maxMessageBytes: 0xffff, heartbeatTimeoutMs: 0 });
-  return new Promise<boolean>((resolve) => {
-    second.once('secureConnect', () => second.write(hello)).setTimeout(refusalMs);
-    for (const event of ['data', 'timeout']) second.on(event, () => resolve(false));
-    for (const event of ['error', 'close']) second.on(event, () => resolve(second.authorized));
-  }).finally(() => second.destroy());
 }

@@ -13,6 +13,8 @@ export class EnrpLink {
    * another request would get the rest of it, and elements missing there would be taken for removed.
    */
   tableBusyUntilMs = -Infinity;
+  /** A page of the peer's handle table was requested, and has not arrived. */
+  awaitsTable = false;
   /** Where this registrar connected to; undefined if the peer opened the association. */
   readonly openedTo: MessageTransport | undefined;
   /** Accepted associations are up from the start. */

@@ -107,6 +107,7 @@ export class EnrpSide {
     const peer = link.peerId === undefined ? undefined : this.peers.get(link.peerId);
     if (peer !== undefined) this.audit.requireResynchronisation(peer);
     peer?.linkEnded(link, reason);
+    if (reason === 'lost') this.isolation.linkLost(link);
     this.tables.linkDown(link);
     this.audit.linkDown(link);
     this.peers.unlink(link);

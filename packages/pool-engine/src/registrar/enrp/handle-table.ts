@@ -121,11 +121,14 @@ const sessionTimeouts = 1.5;
 
 /** A page of a handle table was requested on an association. */
 export function tableRequested(core: RegistrarCore, link: EnrpLink): void {
+  link.awaitsTable = true;
   link.tableBusyUntilMs = core.host.nowMs() + answerTimeouts * core.settings.timers.maxTimeNoResponseMs;
 }
 
 /** A page has arrived. If no request follows, the peer's side of the download closes some time later. */
 export function tablePageReceived(core: RegistrarCore, link: EnrpLink, more: boolean): void {
+  link.awaitsTable = false;
+  core.enrp.isolation.tableArrived(link);
   const openMs = more ? sessionTimeouts * core.settings.timers.maxTimeNoResponseMs : 0;
   link.tableBusyUntilMs = core.host.nowMs() + openMs;
 }
