@@ -1,3 +1,4 @@
+export { followCommits } from './follow-commits.ts';
 export { defaultMaxSessions, type ServiceOptions } from './serve-sessions.ts';
 export { type CalcAppUserOptions, type CompletedJob, runCalcAppUser } from './calcapp/client.ts';
 export { calcAppPool, type CalcAppServiceOptions, serveCalcApp } from './calcapp/service.ts';

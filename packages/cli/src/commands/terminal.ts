@@ -4,7 +4,7 @@ import { reportUserStatus } from '@rserpool/operations';
 import { PoolUser, type Session } from '@rserpool/pool';
 import { withSctpByDefault } from '@rserpool/pool/internal';
 import { decodeTextStream, splitLines } from '@rserpool/runtime/text';
-import { echoPool } from '@rserpool/services';
+import { echoPool, followCommits } from '@rserpool/services';
 import { idText, printable } from '@rserpool/wire';
 import { ExitCode } from '../exit-code.ts';
 import { type CommandContext, defineCommand } from '../program/define-command.ts';
@@ -44,19 +44,22 @@ export const terminalCommand = defineCommand({
     const user = new PoolUser({ log, policies, ...withSctpByDefault(clientOptions(settings, 'connects')) });
     const reporter = reportUserStatus(user, PayloadProtocol.unspecified, settings, log);
     let session: Session | undefined;
+    const open = async (commits: boolean): Promise<Session> =>
+      (session = await user.openSession(settings.pool, { commits, ...patience(settings), signal }));
+    const [lines, copy] = ReadableStream.from(inputLines()).tee();
     try {
-      session = await user.openSession(settings.pool, {
-        commits: false,
-        ...patience(settings),
-        signal,
+      await followCommits(open, async (opened, commits) => {
+        const conversation = { session: opened, sent: 0, received: 0, lastAtMs: performance.now() };
+        reportFailovers(opened, context, settings.json);
+        const receiving = receive(conversation, context, settings.json);
+        await Promise.race([
+          commits ? sendLines(conversation, copy) : sendLines(conversation, lines, copy),
+          receiving,
+        ]);
+        await Promise.race([untilQuiet(conversation, settings.wait), receiving]);
+        await opened.close();
+        await receiving;
       });
-      const conversation = { session, sent: 0, received: 0, lastAtMs: performance.now() };
-      reportFailovers(session, context, settings.json);
-      const receiving = receive(conversation, context, settings.json);
-      await Promise.race([sendLines(conversation), receiving]);
-      await Promise.race([untilQuiet(conversation, settings.wait), receiving]);
-      await session.close();
-      await receiving;
       return ExitCode.ok;
     } catch (error) {
       session?.abort(); // otherwise the client's close would replace this error with its own
@@ -93,12 +96,26 @@ function reportFailovers(session: Session, { output, log }: CommandContext, json
   });
 }
 
-async function sendLines(conversation: Conversation): Promise<void> {
-  for await (const line of inputLines()) {
+/** A server with commits rejects a session without them before it acknowledges anything, so long before this much is sent. */
+const maxCopyBytes = 2 ** 24;
+const lineOverheadBytes = 32;
+
+/** @param copy keeps the lines for a session with commits */
+async function sendLines(
+  conversation: Conversation,
+  lines: ReadableStream<string>,
+  copy?: ReadableStream,
+): Promise<void> {
+  let copyBytes = 0;
+  for await (const line of lines) {
     if (line === '') continue; // there are no empty messages
     conversation.sent++;
     conversation.lastAtMs = performance.now();
     await conversation.session.send(line);
+    copyBytes += line.length + lineOverheadBytes;
+    if (conversation.received === 0 && copyBytes < maxCopyBytes) continue;
+    conversation.session.switchToCommits = undefined;
+    copy?.cancel().catch(() => undefined); // an error of the input ends this loop too
   }
 }
 
@@ -114,10 +131,11 @@ async function* inputLines(): AsyncGenerator<string, void> {
 
 async function receive(conversation: Conversation, { output }: CommandContext, json: boolean): Promise<void> {
   const { session } = conversation;
+  let elementId = session.state.element?.elementId ?? 0;
   for await (const message of session) {
     conversation.received++;
     conversation.lastAtMs = performance.now();
-    const elementId = session.state.element?.elementId ?? 0;
+    elementId = session.state.element?.elementId ?? elementId; // the session may have ended since
     const reply = Buffer.from(message.data).toString('utf8');
     if (json)
       output.json({ event: 'reply', elementId, payloadProtocolId: message.payloadProtocolId, text: reply });

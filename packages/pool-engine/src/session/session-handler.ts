@@ -110,8 +110,8 @@ export interface SessionHandler {
   onEndPending?(): void;
   /** An element has failed with this many messages that it had acknowledged, but not confirmed as read. They are not resent. */
   onMessagesInDoubt?(count: number, reason: FailoverReason): void;
-  /** The element serves only sessions with commits, so it rejects this one. */
-  onCommitsRequired?(): void;
+  /** The element serves only sessions with commits, so it rejects this one. @param wasServed whether another element has taken it before */
+  onCommitsRequired?(wasServed: boolean): void;
   /** The last callback. */
   onClosed(event: SessionClosed): void;
 }

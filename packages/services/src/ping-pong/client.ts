@@ -1,6 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { type PoolUser, RSerPoolError, type Session, type SessionOptions } from '@rserpool/pool';
 import { decodePingPong, encodePingPong, pingPongPpid } from '@rserpool/wire';
+import { followCommits } from '../follow-commits.ts';
 import { type PingAnswer, type PingFailover, PingLedger, type PingSummary } from './ping-ledger.ts';
 import { pingPongPool } from './service.ts';
 
@@ -47,7 +48,7 @@ export interface PingRun extends PingSummary {
 /** Sends pings over one session with a pool, and checks that none is lost even if elements die. */
 export class PingPongClient extends EventEmitter<PingPongClientEvents> {
   readonly #options: PingPongClientOptions;
-  readonly #ledger = new PingLedger();
+  #ledger = new PingLedger();
   readonly #data: Uint8Array;
   readonly #opening = new AbortController();
   readonly #stopping = new AbortController();
@@ -79,11 +80,18 @@ export class PingPongClient extends EventEmitter<PingPongClientEvents> {
    * Opens the session, sends the pings, and waits for the replies.
    * @throws RSerPoolError if the session cannot be opened
    */
-  async run(): Promise<PingRun> {
-    const { user, pool = pingPongPool } = this.#options;
-    const session = await this.#open(user, pool);
+  run(): Promise<PingRun> {
+    return followCommits(
+      (commits) => this.#open(commits),
+      (session, commits) => this.#ping(session, commits),
+    );
+  }
+
+  async #ping(session: Session, commits: boolean): Promise<PingRun> {
     this.#isOpen = true;
-    this.#follow(session);
+    this.#ledger = new PingLedger();
+    this.#unsent = [];
+    this.#follow(session, commits);
     const ended = this.#receive(session);
     await Promise.race([this.#send(session), ended]);
     await Promise.race([this.#allAnswered(), ended]);
@@ -92,13 +100,13 @@ export class PingPongClient extends EventEmitter<PingPongClientEvents> {
     return { ...this.#ledger.summary(), paths, error: await ended };
   }
 
-  #open(user: PoolUser, pool: string): Promise<Session> {
-    const { session, silenceTimeoutMs = 2_000 } = this.#options;
+  #open(commits: boolean): Promise<Session> {
+    this.#isOpen = false;
+    const { user, pool = pingPongPool, session, silenceTimeoutMs = 2_000 } = this.#options;
     // The signal only serves `stop`, and must not make the client wait for ever.
     const patience = session?.deadlineMs === undefined ? { timeoutMs: 5_000, waitForPool: false } : {};
     return user.openSession(pool, {
-      commits: false,
-      resend: false,
+      ...(commits ? { commitTimeoutMs: silenceTimeoutMs } : { commits, resend: false }),
       ...patience,
       ...session,
       silenceTimeoutMs,
@@ -106,7 +114,7 @@ export class PingPongClient extends EventEmitter<PingPongClientEvents> {
     });
   }
 
-  #follow(session: Session): void {
+  #follow(session: Session, commits: boolean): void {
     session.ignoreLosses();
     this.#elementId = session.state.element?.elementId ?? 0;
     session.on('disconnect', ({ from, reason }) => this.emit('disconnect', from.elementId, reason));
@@ -119,7 +127,8 @@ export class PingPongClient extends EventEmitter<PingPongClientEvents> {
         durationMs: tookMs,
       };
       this.#ledger.failover(failover);
-      this.#unsent = [...this.#ledger.resend()];
+      const unanswered = [...this.#ledger.resend()];
+      if (!commits) this.#unsent = unanswered; // with commits, the session resends them
       void this.#transmit(session);
       this.emit('failover', failover);
     });

@@ -113,7 +113,7 @@ export class SessionEngine {
       onRejected: (link, rejection) => this.#onRejected(link, rejection),
       onCommitsRequired: ({ connection }) => {
         if (!this.#wasServed) this.#search.markIncompatible(connection.element.elementId);
-        handler.onCommitsRequired?.();
+        handler.onCommitsRequired?.(this.#wasServed);
       },
       onRequestRefused: (link, reason) => {
         this.#watchdog.heard();
