@@ -6,18 +6,10 @@ import { runHere } from './run-here.ts';
 afterEach(() => void vi.unstubAllEnvs().restoreAllMocks());
 
 /** The default address may have a registrar on a developer's machine. */
-function dumpWithoutRegistrar(...operands: string[]): ReturnType<typeof runHere> {
+function dumpWithoutRegistrar(): ReturnType<typeof runHere> {
   vi.spyOn(Registrars, 'at').mockRejectedValue(new RSerPoolError(ErrorCode.noRegistrar, 'no answer'));
-  return runHere(['dump', ...operands]);
+  return runHere(['dump']);
 }
-
-test('a command that fails at its default address says that it does not read RSERPOOL_REGISTRAR', async () => {
-  const text = "'dump' does not read RSERPOOL_REGISTRAR";
-  expect((await dumpWithoutRegistrar()).stderr).not.toContain(text);
-  vi.stubEnv('RSERPOOL_REGISTRAR', '127.0.0.2');
-  expect((await dumpWithoutRegistrar()).stderr).toContain(text);
-  expect((await dumpWithoutRegistrar('127.0.0.2')).stderr).not.toContain(text);
-});
 
 test('a command warns about a misspelt variable of its own', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();

@@ -9,6 +9,6 @@ export { OperationError } from './operation-error.ts';
 export { serverText, steerServers } from './registrar-view/drain-servers.ts';
 export { descriptionTexts, isFit, stateCounts, userAddressText } from './registrar-view/registrar-view.ts';
 export type { RegistrarView, ServerEntry } from './registrar-view/registrar-view.ts';
-export { Registrars } from './registrar-view/registrars.ts';
+export { Registrars, withoutAsapPort } from './registrar-view/registrars.ts';
 export { answerTimeoutMs, orderTimeoutsMs } from './servers.ts';
 export { type OpenWatch, openWatch, type WatchOptions } from './watch/open-watch.ts';

@@ -13,7 +13,7 @@ export { serveProbes } from './http/probe-endpoint.ts';
 export { registrarProbes } from './http/registrar-probes.ts';
 export { callAuditEvents, consoleLog } from './log.ts';
 export { applicationMessage, incomingMessages } from './messages/application-message.ts';
-export { isUnknownName } from './network/address.ts';
+export { isUnknownName, parseAddress } from './network/address.ts';
 export { hostAndPortText, parseHostAndPort } from './network/host-and-port.ts';
 export type { HostAndPort } from './network/host-and-port.ts';
 export { withSctpByDefault } from './network/sctp-by-default.ts';

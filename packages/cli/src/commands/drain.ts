@@ -1,7 +1,6 @@
 import {
   answerTimeoutMs,
   orderTimeoutsMs,
-  Registrars,
   type ServerEntry,
   serverText,
   steerServers,
@@ -10,6 +9,7 @@ import { parseLabels } from '@rserpool/pool';
 import { printable } from '@rserpool/wire';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
+import { defaultRegistrarText, openRegistrars } from '../settings/registrar-operand.ts';
 import { duration, flag, text, texts } from '../settings/setting.ts';
 import { associationOptions, associationSettings } from '../settings/shared-settings.ts';
 
@@ -17,12 +17,7 @@ import { associationOptions, associationSettings } from '../settings/shared-sett
 export const drainCommand = defineCommand({
   name: 'drain',
   summary: 'take servers out of service from anywhere, or put them back',
-  arguments: [
-    {
-      name: '[address]',
-      description: 'ENRP address of any registrar (default: 127.0.0.1:9901; with TLS port 9902)',
-    },
-  ],
+  arguments: [{ name: '[address]', description: `ENRP address of any registrar (${defaultRegistrarText})` }],
   settings: {
     server: text('<id|host>', 'the server with this identifier, or those on this host'),
     // On a server's machine RSERPOOL_LABEL and RSERPOOL_POOL describe that server, and must not choose others.
@@ -49,14 +44,14 @@ export const drainCommand = defineCommand({
     'It prints a line for each server that the registrar lists. A silent server is listed for some seconds, or for a further minute if it is drained.',
     'Each server gives its calls the time of its own drainTimeoutMs. The drain goes on after --timeout.',
   ],
-  async run({ output, log, interruption: { signal } }, values, [address = '127.0.0.1']) {
+  async run({ output, log, interruption: { signal } }, values, [address]) {
     const { server, label, pool } = values;
     if ((server ?? pool ?? label[0]) === undefined)
       throw new CommandError(ExitCode.usage, 'expected --server, --label or --pool');
     const labels = parseLabels(label, '--label');
     const action = values.resume ? 'resume' : 'drain';
     const options = { log, signal, ...associationOptions(values, 'connects') };
-    const registrar = await Registrars.at(address, options, answerTimeoutMs);
+    const registrar = await openRegistrars(address, options, answerTimeoutMs);
     try {
       const order = {
         action,

@@ -25,7 +25,7 @@ export const topCommand = defineCommand({
   settings: { json: flag('print what is there now as one JSON object'), ...watchSettings },
   logLevel: 'warn',
   examples: [
-    ['top', 'watch the registrar on this machine and those that it knows; q ends it'],
+    ['top', 'watch the registrars of RSERPOOL_REGISTRAR, or the one on this machine; q ends it'],
     [
       'top 10.0.0.1 --status-listen 10.0.0.9',
       'also count the sessions of clients that use --status-server 10.0.0.9',

@@ -8,7 +8,7 @@ import { type Output, streamOutput } from '../output/output.ts';
 import { handleServiceSignals } from '../service-signals.ts';
 import { addSettings, givenSettings, settingValues, timeWarnings } from '../settings/read-settings.ts';
 import { choice, type SettingTable, type SettingValues, withDefault } from '../settings/setting.ts';
-import { checkVariableNames, hasIgnoredRegistrarVariable, ignoredRegistrarText } from './variable-notices.ts';
+import { checkVariableNames } from './variable-notices.ts';
 
 /** What the program provides to its commands. */
 export interface CommandHost {
@@ -112,8 +112,6 @@ export function defineCommand<const Table extends SettingTable>(spec: CommandSpe
         finish(await spec.run(context, values, operands));
         await context.output.flushed(interruption.signal);
       } catch (error) {
-        if (hasIgnoredRegistrarVariable(error, spec.settings, operands))
-          context.log('warn', 'variable ignored', { text: ignoredRegistrarText(spec.name) });
         if (interruption.exitCode === undefined || !isAbort(error)) throw error;
         finish(interruption.exitCode);
       } finally {

@@ -1,7 +1,6 @@
 // Tells the user about environment variables that do not have the effect that they seem to have.
-import { misspeltVariableTexts, readVariable, warnAboutMisspeltVariables } from '@rserpool/pool/internal';
+import { misspeltVariableTexts, warnAboutMisspeltVariables } from '@rserpool/pool/internal';
 import type { Command } from 'commander';
-import { ExitCode, exitCodeOf } from '../exit-code.ts';
 import { type GivenSettings, writtenName } from '../settings/read-settings.ts';
 import type { SettingTable } from '../settings/setting.ts';
 
@@ -22,24 +21,6 @@ export async function checkVariableNames(
   const wanted = [...unset, 'config'];
   if (misspeltVariableTexts(wanted, Object.keys(table).map(writtenName)).length === 0) return;
   warnAboutMisspeltVariables(wanted, optionNamesBelow(await loadWholeProgram()));
-}
-
-/** Whether a command has failed at its default address, although RSERPOOL_REGISTRAR may name another. */
-export function hasIgnoredRegistrarVariable(
-  error: unknown,
-  table: SettingTable,
-  operands: readonly string[],
-): boolean {
-  const usesDefaultAddress = !('registrar' in table) && operands.length === 0;
-  return (
-    usesDefaultAddress &&
-    exitCodeOf(error) === ExitCode.noRegistrar &&
-    readVariable('registrar') !== undefined
-  );
-}
-
-export function ignoredRegistrarText(command: string): string {
-  return `'${command}' does not read RSERPOOL_REGISTRAR, and has asked this machine. Pass the registrar's host or ENRP address: rserpool ${command} HOST`;
 }
 
 /** The negation of a switch has no variable of its own. */

@@ -1,13 +1,14 @@
 import type { WatchOptions } from '@rserpool/operations';
 import { parseHostAndPort } from '@rserpool/pool/internal';
 import { componentStatusPort } from '@rserpool/wire';
+import { defaultRegistrarText, registrarsOfVariable } from './registrar-operand.ts';
 import { duration, parsed, type SettingValues, timerDuration, withDefault } from './setting.ts';
 import { associationOptions, associationSettings } from './shared-settings.ts';
 
 /** The operand of commands that watch a network. */
 export const watchedRegistrars = {
   name: '[address...]',
-  description: 'ENRP addresses of registrars, which know the others (default: 127.0.0.1:9901)',
+  description: `ENRP addresses of registrars, which know the others (${defaultRegistrarText})`,
 };
 
 /** Settings of commands that watch a network. */
@@ -32,7 +33,7 @@ export function watchOptions(
 ): Omit<WatchOptions, 'log' | 'signal'> {
   return {
     connection: associationOptions(settings, 'connects'),
-    addresses: addresses.length > 0 ? addresses : ['127.0.0.1'],
+    addresses: addresses.length > 0 ? addresses : (registrarsOfVariable() ?? ['127.0.0.1']),
     intervalMs: settings.interval,
     timeoutMs: settings.timeout,
     statusListen: settings.statusListen,

@@ -24,6 +24,11 @@ interface Contact {
 
 const asapPort = new RegExp(`:(${WellKnownPort.asap}|${WellKnownPort.asapOverTls})(?=\\?|$)`);
 
+/** A registrar with the default port for clients has the default port for operators too. */
+export function withoutAsapPort(address: string): string {
+  return address.replace(asapPort, '');
+}
+
 /** Talks to one of several registrars as an operator, and goes on with the next one when that fails. */
 export class Registrars {
   readonly #network: Network;
@@ -55,7 +60,7 @@ export class Registrars {
         registrars.length > 0
           ? registrars
           : [announce ? await announced(options, network, timeoutMs) : '127.0.0.1'];
-      return (await Promise.all(found.map((text) => contactsAt(text.replace(asapPort, ''), network)))).flat();
+      return (await Promise.all(found.map((text) => contactsAt(withoutAsapPort(text), network)))).flat();
     });
   }
 
@@ -71,6 +76,11 @@ export class Registrars {
       network.security.close();
       throw error;
     }
+  }
+
+  /** The address of the registrar that was read last. */
+  get address(): string | undefined {
+    return this.#contacts[0]?.remoteText;
   }
 
   /**
