@@ -83,7 +83,8 @@ describe.for(['tcp', 'sctp-udp'] as const)('with servers that have commits, over
         const { messageNumber, data } = decoded.message;
         if (messageNumber === 3n && !hasFailed) {
           hasFailed = true;
-          return session.abort();
+          session.abort();
+          return;
         }
         const reply = encodePingPong({ type: 'pong', messageNumber, replyNumber: messageNumber, data });
         await session.commit(message, { reply });
