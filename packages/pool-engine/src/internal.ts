@@ -31,7 +31,11 @@ export { CommitSessionEngine } from './session/commits/commit-session-engine.ts'
 export { wholeCookie } from './session/cookies/cookie-seal.ts';
 export { sealedHeaderOf } from './session/cookies/sealed-header.ts';
 export { resealedCookie } from './session/cookies/resealed-cookie.ts';
-export type { CommitSessionOptions, SavedSession } from './session/commits/commit-session-engine.ts';
+export type {
+  CommitSessionOptions,
+  SavedSession,
+  SessionSnapshot,
+} from './session/commits/commit-session-engine.ts';
 export { ServedCommitSession } from './session/commits/served-commit-session.ts';
 export type { CommitParts, ServedCommitHandler } from './session/commits/served-commit-session.ts';
 export type { RefusalReason, SessionRequest, Withdraw } from './session/plain/request-queue.ts';

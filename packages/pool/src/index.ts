@@ -14,6 +14,7 @@ export { ServedSession } from './pool-element/served-session.ts';
 export type {
   BatchOptions,
   CommitOptions,
+  ServedSendOptions,
   ServedSessionClosed,
   ServedSessionEndReason,
   ServedSessionEvents,

@@ -32,7 +32,7 @@ async function start(sessionOptions: SessionOptions = {}, serverOptions: Element
   const session = await pool.open(sessionOptions);
   await until(() => all.length === 1);
   const moved = (): Promise<ServedSession> => begun(() => session.failover());
-  const resumed = (from: string): Promise<ServedSession> => begun(() => pool.open({ from }));
+  const resumed = (from: string): Promise<ServedSession> => begun(() => pool.open({ from, source: false }));
   return { ...pool, session, served, begun, moved, resumed };
 }
 
@@ -155,6 +155,73 @@ describe('a checkpoint', () => {
     });
     await element.abort();
     await until(() => expect(states).toEqual(['20']));
+  });
+});
+
+describe('a result with its checkpoint', () => {
+  test('is never replaced in a congested connection', async () => {
+    const { session, served, moved } = await start();
+    const steps = Array.from({ length: 200 }, (_, step) => `${step}`);
+    for (const step of steps) void served().send(step, { state: step.padEnd(60_000) });
+    for (const step of steps) expect((await next(session)).text()).toBe(step);
+    expect(textOf((await moved()).state).trim()).toBe('199');
+  });
+
+  test('sends nothing if either part is invalid, or a message is uncommitted', async () => {
+    const { session, served } = await start();
+    expect(() => served().send('a', { state: new Uint8Array(70_000) })).toThrow('70000 bytes');
+    expect(() => served().send('a', { state: 'a', streamId: 1 })).toThrow('only stream 0');
+    await session.send('job');
+    const job = await next(served());
+    expect(() => served().send('a', { state: 'a' })).toThrow(/send: .*not committed yet/);
+    await served().commit(job, { reply: 'first' });
+    expect([(await next(session)).text(), session.state.cookie]).toEqual(['first', undefined]);
+  });
+});
+
+describe('a token', () => {
+  const ways: Record<string, (served: ServedSession, step: string) => Promise<void>> = {
+    'results with checkpoints': (served, step) => served.send(step, { state: step }),
+    async 'messages before checkpoints'(served, step) {
+      await served.send(step);
+      served.saveState(step);
+    },
+    replies: async (served, step) => served.commit(await next(served), { state: step, reply: step }),
+  };
+
+  test.each(Object.entries(ways))('has just the %s that the loop has read', async (name, answer) => {
+    const { session, served, resumed } = await start({ source: false });
+    let cookies = 0;
+    session.on('cookie', () => cookies++);
+    for (const step of '123') {
+      if (name === 'replies') await session.send(step, { position: step });
+      await answer(served(), step);
+    }
+    await until(() => cookies === 3);
+    const states = [textOf((await resumed(session.save())).state)];
+    for (let count = 0; count < 3; count++) {
+      await next(session);
+      states.push(textOf((await resumed(session.save())).state));
+    }
+    expect(states).toEqual(['', '1', '2', '3']);
+  });
+
+  test('does not silently lack a message whose reply nobody reads', async () => {
+    const { open } = await startCommitPool();
+    const session = await open();
+    await session.send('a');
+    await session.close();
+    expect(() => session.save()).toThrow(/invalid-argument.*read the session/);
+    await next(session);
+    expect((await (await open({ from: session.save() })).request('b')).text()).toBe('ab');
+  });
+
+  test('does not pass a result for which deriveState has thrown', async () => {
+    const { session, served, resumed } = await start({ deriveState: () => expect.fail('bad frame') });
+    served().saveState({ private: '0' });
+    await served().send('1', { state: { private: '1' } });
+    await expect(next(session)).rejects.toThrow('deriveState threw');
+    expect(textOf((await resumed(session.save())).state)).toBe('0');
   });
 });
 

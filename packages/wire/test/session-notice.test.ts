@@ -58,6 +58,11 @@ it.each<[SessionNotice, number, string]>([
     0x8051,
     '00000100 00000009 00000005 4563686f31000000 000003e8',
   ],
+  [
+    { type: 'hello', poolHandle: pool, elementId: 7, wantsReceipts: false, acceptsResults: true },
+    0x8050,
+    '00000200 00000007 00000005 4563686f31000000',
+  ],
   [{ type: 'closing-ack' }, 0x8053, ''],
 ])('encodes and decodes %o', (notice, code, hex) => {
   const cause = causeOfNotice(notice);

@@ -31,6 +31,12 @@ import type { CommitBacklog } from './session-metrics.ts';
 /** After `serve` has returned, other code may still start a loop or commit. The warning waits this long for that. */
 const abandonedAfterMs = 5_000;
 
+const clientTooOld: SessionFailure = {
+  code: 'client-too-old',
+  message:
+    'the server sends results with their checkpoints, which a client of 1.0.0 cannot read; upgrade the client',
+};
+
 const commitChecks: Checks<CommitOptions> = {
   state: (value) => value, // checked with its parts
   reply: (value) => value, // checked when it is copied
@@ -184,28 +190,23 @@ export class CommitServing implements ServingMode {
     if (!this.#isEndOfSession(thrown)) this.#onException(thrown, 'listener threw', { listener });
   }
 
-  async send(message: Message): Promise<void> {
-    this.#session.over.throwIfAborted();
+  send(message: Message): Promise<void> {
     try {
       this.engine.send(message);
     } catch (thrown) {
-      throw RSerPoolError.from(thrown);
+      return Promise.reject(RSerPoolError.from(thrown));
     }
-    if (this.engine.hasEnded) this.#unsent.push(message);
-    // Without a wait after the end, a loop of sends would keep the connection from closing.
-    if (this.engine.hasEnded || this.engine.isCongested) await this.#waitForRoom();
+    return this.#afterSend(message);
   }
 
-  /** A checkpoint. It must not include a message that the next server would get again. */
-  saveState(given: SavedState): void {
-    const state = checkedState(given);
-    const takenCount = this.#readCount - (this.#batches?.withheldCount ?? 0);
-    if (takenCount > this.#order.committedCount)
-      throw invalidArgument(
-        'saveState: a message that was read is not committed yet, so a failover would apply it to this state again; pass the state to session.commit(message, { state }), and use saveState only for checkpoints after that',
-      );
-    sendState(state, () => this.engine.checkpoint(state));
-    this.#session.restored.onSaved();
+  sendResult(result: Message, state: SavedState): Promise<void> {
+    if (!this.engine.acceptsResults && !this.engine.hasEnded) this.fail(clientTooOld);
+    this.#checkpoint('send', state, result);
+    return this.#afterSend(result);
+  }
+
+  saveState(state: SavedState): void {
+    this.#checkpoint('saveState', state);
   }
 
   commit(given: ApplicationMessage | readonly ApplicationMessage[], options: CommitOptions): Promise<void> {
@@ -292,6 +293,25 @@ export class CommitServing implements ServingMode {
     const hasReturnedInTime = !this.#wasServeCutOff && !this.#isServing;
     if (hasReturnedInTime && this.#closeCause !== 'sick') return 'returned';
     return this.#closeCause ?? 'close';
+  }
+
+  /** The state must not include a message that the next server would get again. */
+  #checkpoint(method: string, given: SavedState, result?: Message): void {
+    const state = checkedState(given);
+    const takenCount = this.#readCount - (this.#batches?.withheldCount ?? 0);
+    if (takenCount > this.#order.committedCount)
+      throw invalidArgument(
+        `${method}: a message that was read is not committed yet, so a failover would apply it to this state again; pass the state to session.commit(message, { state }), and use ${method} only for checkpoints after that`,
+      );
+    sendState(state, () => this.engine.checkpoint(state, result));
+    this.#session.restored.onSaved();
+  }
+
+  async #afterSend(message: Message): Promise<void> {
+    this.#session.over.throwIfAborted();
+    if (this.engine.hasEnded) this.#unsent.push(message);
+    // Without a wait after the end, a loop of sends would keep the connection from closing.
+    if (this.engine.hasEnded || this.engine.isCongested) await this.#waitForRoom();
   }
 
   #judge(message: ApplicationMessage): GateVerdict {

@@ -1,4 +1,5 @@
 import type { CookieOrigin, DownReason, Message, StateRefusal } from '@rserpool/pool-engine';
+import type { SendOptions } from '../messages/application-message.ts';
 import type { SavedState } from '../messages/state-parts.ts';
 import type { StateBytes } from '../messages/state-text.ts';
 
@@ -34,6 +35,15 @@ export interface ServedSessionEvents {
   drain: [];
   /** The session is over at this element, and the loop has read its messages. The argument lists those that the user did not receive. */
   end: [reason: DownReason, undelivered: readonly Message[]];
+}
+
+/** Options of {@link ServedSession.send}. */
+export interface ServedSendOptions extends SendOptions {
+  /**
+   * With `commits`: a checkpoint that travels with the message. The client gets both or neither, so it reads each result of a job once.
+   * The rules of {@link ServedSession.saveState} apply. Default: none, so a failover can repeat or lose the message.
+   */
+  readonly state?: SavedState | undefined;
 }
 
 /** Options of {@link ServedSession.commit}. */

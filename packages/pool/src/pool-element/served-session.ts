@@ -11,8 +11,8 @@ import { AsyncContext, EventDispatcher } from '@rserpool/runtime';
 import { WireEncodeError } from '@rserpool/wire';
 import type { PoolElementParameter, SessionFailure } from '@rserpool/wire';
 import { addressText } from '../network/address.ts';
-import { checkSendOptions, outgoingMessage } from '../messages/application-message.ts';
-import type { ApplicationMessage, SendOptions } from '../messages/application-message.ts';
+import { checkSendOptions, outgoingMessage, sendOptionNames } from '../messages/application-message.ts';
+import type { ApplicationMessage } from '../messages/application-message.ts';
 import type { SavedState } from '../messages/state-parts.ts';
 import type { PartsWithText, StateBytes } from '../messages/state-text.ts';
 import { toWirePolicy, withPolicy } from '../options/policy.ts';
@@ -26,6 +26,7 @@ import { RestoredState } from './restored-state.ts';
 import type {
   BatchOptions,
   CommitOptions,
+  ServedSendOptions,
   ServedSessionClosed,
   ServedSessionEndReason,
   ServedSessionEvents,
@@ -35,6 +36,8 @@ import { SessionLog } from './session-log.ts';
 import type { CommitBacklog } from './session-metrics.ts';
 
 export type * from './served-session-types.ts';
+
+const servedSendOptionNames = [...sendOptionNames, 'state'];
 
 /**
  * The server's side of a session of the message API. Receive messages with `for await`, and confirm them with {@link commit}. With
@@ -212,12 +215,19 @@ export class ServedSession
   /**
    * Sends a copy of a message; a string is sent as UTF-8. Await it for backpressure: it resolves when the send buffer can take more, not
    * when the message has arrived. The event 'end' lists undelivered messages.
-   * @throws `RSerPoolError` with the code `invalid-argument`, synchronously for empty data, a wrong type or an unknown option; `closed` if the session has
-   * ended.
+   *
+   * With `{ state }`, the message is a result that travels with its checkpoint, so the client reads it once, whatever fails. A client of
+   * 1.0.0 cannot take that, and its session fails with `client-too-old`.
+   * @throws `RSerPoolError` with the code `invalid-argument`, synchronously for empty data, a wrong type, an unknown option, or a state
+   * that {@link saveState} would reject; `closed` if the session has ended.
    */
-  send(data: Uint8Array | string, options: SendOptions = {}): Promise<void> {
-    checkSendOptions(options);
-    return this.#mode.send(outgoingMessage(data, options));
+  send(data: Uint8Array | string, options: ServedSendOptions = {}): Promise<void> {
+    checkSendOptions(options, servedSendOptionNames);
+    const message = outgoingMessage(data, options);
+    if (options.state === undefined) return this.#mode.send(message);
+    if (this.#mode.sendResult !== undefined) return this.#mode.sendResult(message, options.state);
+    const text = "send: the option 'state' needs 'commits: true'; without commits, call saveState";
+    throw new RSerPoolError(ErrorCode.invalidArgument, text);
   }
 
   /**

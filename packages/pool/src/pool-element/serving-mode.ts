@@ -66,6 +66,8 @@ export interface ServingMode {
   reseal?(previous: CookieSeal | undefined): void;
   onListenerFailed(thrown: unknown, listener: string): void;
   send(message: Message): Promise<void>;
+  /** Only with commits. */
+  sendResult?(result: Message, state: SavedState): Promise<void>;
   saveState(state: SavedState): void;
   commit(messages: ApplicationMessage | readonly ApplicationMessage[], options: CommitOptions): Promise<void>;
   reject(): void;

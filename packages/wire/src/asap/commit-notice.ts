@@ -8,7 +8,7 @@ export interface SessionCommit {
   readonly count: number;
   readonly hasCookie: boolean;
   readonly hasReply: boolean;
-  /** It covers no message, and its cookie has a newer state. */
+  /** It covers no message, and its cookie has a newer state. Its reply, if it has one, is a result of a job. */
   readonly isCheckpoint?: true;
 }
 

@@ -28,6 +28,8 @@ export interface SessionHello {
   readonly extendedStates?: true;
   /** With `commits`: the user accepts the notice Idle. */
   readonly idleNotices?: true;
+  /** With `commits`: the user accepts a checkpoint with a reply, and the notice Complete. */
+  readonly acceptsResults?: true;
 }
 
 /** The pool element names its pool and itself. */
@@ -77,6 +79,7 @@ const extendedStatesFlag = 32;
 const idleNoticesFlag = 64;
 const readsTermsFlag = 128;
 const steadyTimeFlag = 256;
+const acceptsResultsFlag = 512;
 const maxSteadyMs = 0xffffffff;
 const readCountBytes = 12;
 
@@ -118,7 +121,8 @@ function greetingFlags(notice: SessionHello | SessionWelcome): number {
     shared |
     (notice.wantsReceipts ? wantsReceiptsFlag : 0) |
     (notice.hasCookie === true ? hasCookieFlag : 0) |
-    (notice.acceptsEmptyCommits === true ? acceptsEmptyCommitsFlag : 0)
+    (notice.acceptsEmptyCommits === true ? acceptsEmptyCommitsFlag : 0) |
+    (notice.acceptsResults === true ? acceptsResultsFlag : 0)
   );
 }
 
@@ -138,6 +142,7 @@ function readNotice(code: number, reader: ByteReader): SessionNotice | undefined
         wantsReceipts: (flags & wantsReceiptsFlag) !== 0,
         ...((flags & hasCookieFlag) !== 0 && { hasCookie: true }),
         ...((flags & acceptsEmptyCommitsFlag) !== 0 && { acceptsEmptyCommits: true }),
+        ...((flags & acceptsResultsFlag) !== 0 && { acceptsResults: true }),
         ...readGreeting(flags, reader),
       };
     }

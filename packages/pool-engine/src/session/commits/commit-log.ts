@@ -11,6 +11,8 @@ import type { MessageTerms } from '../terms-sender.ts';
 export class CommitLog {
   /** Of the last committed message that had one. */
   position: SessionPosition | undefined;
+  /** The committed messages that had no position. */
+  unpositionedCount = 0;
   readonly #limits: QueueLimits;
   /** The oldest messages, which the current server has been sent. */
   readonly #sent = new Outbox(Infinity, Infinity);
@@ -77,7 +79,9 @@ export class CommitLog {
   commit(count: number): (SessionRequest | undefined)[] {
     const requests = [];
     for (let message; requests.length < count && (message = this.#sent.shift()) !== undefined;) {
-      this.position = (message as PositionedMessage).position ?? this.position;
+      const { position } = message as PositionedMessage;
+      if (position === undefined) this.unpositionedCount++;
+      else this.position = position;
       requests.push(this.#requests.get(message));
       this.#requests.delete(message);
     }

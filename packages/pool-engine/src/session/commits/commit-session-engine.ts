@@ -50,6 +50,17 @@ export interface SavedSession {
   readonly position: SessionPosition | undefined;
 }
 
+/** The session at one moment. */
+export interface SessionSnapshot extends SavedSession {
+  /** How many messages without a position this process has had committed. A resumed client cannot tell whether its state has them. */
+  readonly unpositionedCount: number;
+}
+
+export interface CommitSessionHandler extends Omit<SessionHandler, 'onMessage'> {
+  /** @param before the session without this message, and without the commit or checkpoint that it came with */
+  onMessage(message: Message, before: SessionSnapshot): void;
+}
+
 export interface CommitSessionOptions extends SessionEngineOptions {
   /** Continues a saved session. It opens only when a resumable server has accepted the cookie. */
   readonly saved?: SavedSession | undefined;
@@ -88,7 +99,7 @@ type Phase =
 export class CommitSessionEngine {
   readonly cookie: CookieStore;
   readonly #options: Required<CommitSessionOptions>;
-  readonly #handler: SessionHandler;
+  readonly #handler: CommitSessionHandler;
   readonly #search: ElementSearch;
   readonly #log: CommitLog;
   readonly #quarantine: SessionQuarantine;
@@ -123,7 +134,7 @@ export class CommitSessionEngine {
   readonly #counts = { failovers: 0, messagesSent: 0, bytesSent: 0, messagesReceived: 0, bytesReceived: 0 };
 
   /** @throws TransportError invalid-argument if the saved cookie is too large */
-  constructor(options: CommitSessionOptions, handler: SessionHandler) {
+  constructor(options: CommitSessionOptions, handler: CommitSessionHandler) {
     this.#options = Object.assign({ ...commitDefaults }, options); // V8 would make an empty target a slow dictionary
     this.#handler = handler;
     const { host, maxCookieBytes, silenceTimeoutMs, commitTimeoutMs, saved } = this.#options;
@@ -196,8 +207,9 @@ export class CommitSessionEngine {
   }
 
   /** Consistent at any moment, also in callbacks and after the end. Do not write into the cookie. */
-  get saved(): SavedSession {
-    return { cookie: this.cookie.acceptedCookie, position: this.#log.position };
+  get saved(): SessionSnapshot {
+    const { position, unpositionedCount } = this.#log;
+    return { cookie: this.cookie.acceptedCookie, position, unpositionedCount };
   }
 
   /** All uncommitted messages count as queued. */
@@ -322,6 +334,7 @@ export class CommitSessionEngine {
       acceptsEmptyCommits: true,
       extendedStates: true,
       idleNotices: true,
+      acceptsResults: true,
       ...(cookie !== undefined && { hasCookie: true as const }),
     } as const;
     const start = { hello, cookie, isResuming: this.#isResuming, isPoolKnown: this.#isPoolKnown };
@@ -366,18 +379,21 @@ export class CommitSessionEngine {
     }
   }
 
-  #onCommit(link: CommitLink, { count, cookie, reply, isCheckpoint }: Commit): void {
+  #onCommit(link: CommitLink, commit: Commit): void {
+    const { count, cookie, reply, isCheckpoint } = commit;
     this.cookie.onAccepted();
     this.#refusals.clear();
-    if (count === 0 && reply === undefined) {
-      if (isCheckpoint) this.#onCheckpoint(link, cookie);
-      else this.#onEmptyCommit(link, cookie);
-      return;
-    }
+    if (count === 0 && isCheckpoint) this.#onCheckpoint(link, cookie, reply);
+    else if (count === 0 && reply === undefined) this.#onEmptyCommit(link, cookie);
+    else this.#onMessagesCommitted(link, commit);
+  }
+
+  #onMessagesCommitted(link: CommitLink, { count, cookie, reply }: Commit): void {
     if (count > this.#log.countBeforeWithdrawn) {
       link.leave(this.#withdrawalEnd);
       return;
     }
+    const before = this.saved;
     const isCountValid = count > 0 && count <= this.#log.sentCount;
     if (!isCountValid || (cookie !== undefined && !this.cookie.store(cookie))) {
       link.leave('misbehaved');
@@ -396,20 +412,25 @@ export class CommitSessionEngine {
     for (const request of requests) request?.onReply(emptyReply());
     if (reply !== undefined) this.#countReceived(reply);
     if (lastRequest !== undefined) lastRequest.onReply(reply ?? emptyReply());
-    else if (reply !== undefined) this.#handler.onMessage(reply);
+    else if (reply !== undefined) this.#handler.onMessage(reply, before);
     if (cookie !== undefined) this.#handler.onCookie(cookie.length);
     this.#notifyWritable();
     this.#advance();
   }
 
   /** A newer state with the same messages. It shows that the server works, but does not excuse it from committing the others. */
-  #onCheckpoint(link: CommitLink, cookie: Uint8Array | undefined): void {
+  #onCheckpoint(link: CommitLink, cookie: Uint8Array | undefined, result: Message | undefined): void {
+    const before = this.saved;
     if (cookie === undefined || !this.cookie.store(cookie)) {
       link.leave('misbehaved');
       return;
     }
     this.#noteSignOfLife();
     this.#losses.onCheckpoint();
+    if (result !== undefined) {
+      this.#countReceived(result);
+      this.#handler.onMessage(result, before);
+    }
     this.#handler.onCookie(cookie.length);
   }
 
@@ -441,7 +462,7 @@ export class CommitSessionEngine {
     this.#countReceived(message);
     this.#losses.onMessage();
     const { parts } = this.cookie;
-    this.#handler.onMessage(message);
+    this.#handler.onMessage(message, this.saved);
     if (this.cookie.parts !== parts) this.#losses.onProgress(); // the application has derived a state
   }
 

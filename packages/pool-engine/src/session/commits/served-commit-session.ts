@@ -92,6 +92,7 @@ export class ServedCommitSession implements AssociationHandler {
   /** The latest checkpoint, while the connection is congested. It is sent before whatever follows it. */
   #heldCheckpoint: Uint8Array | undefined;
   #hasGreeted = false;
+  #acceptsResults = false;
   #isCongested = false;
 
   constructor(association: Association, options: ServedSessionOptions, handler: ServedCommitHandler) {
@@ -142,6 +143,11 @@ export class ServedCommitSession implements AssociationHandler {
     return this.#isCongested;
   }
 
+  /** False for a client of 1.0.0. */
+  get acceptsResults(): boolean {
+    return this.#acceptsResults;
+  }
+
   /** Sends a message that belongs to no commit. @throws TransportError for an invalid message */
   send(message: Message): void {
     checkCommitMessage(message, sessionDefaults.maxMessageBytes);
@@ -180,9 +186,11 @@ export class ServedCommitSession implements AssociationHandler {
   /**
    * Gives the client a newer state, without committing a message. The state must include only committed messages. While the connection is
    * congested, a checkpoint replaces the previous one, so a caller that never waits cannot fill the memory.
+   * @param result arrives together with the state or not at all, and is never replaced. It needs {@link acceptsResults}.
    * @throws TransportError before the session has begun, and if the seal does not support the state
    */
-  checkpoint(state: Uint8Array | StateParts): SendCookieResult {
+  checkpoint(state: Uint8Array | StateParts, result?: Message): SendCookieResult {
+    if (result !== undefined) checkCommitMessage(result, sessionDefaults.maxMessageBytes);
     if (this.#state === 'greeting' || this.#state === 'restoring')
       throw new TransportError(
         'invalid-argument',
@@ -193,7 +201,7 @@ export class ServedCommitSession implements AssociationHandler {
     if (this.hasEnded) return 'ended';
     this.#keepCookie(cookie);
     this.#heldCheckpoint = cookie;
-    if (!this.#isCongested) this.#releaseCheckpoint();
+    if (result !== undefined || !this.#isCongested) this.#releaseCheckpoint(result);
     return 'sent';
   }
 
@@ -321,6 +329,7 @@ export class ServedCommitSession implements AssociationHandler {
   }
 
   #onHello(hello: SessionHello): void {
+    this.#acceptsResults = hello.acceptsResults === true;
     if (hello.idleNotices === true)
       this.#idleNotices = new IdleNotices(this.#options.host, {
         isIdle: () => this.#state === 'open' && this.#handler.isIdle?.() === true,
@@ -394,7 +403,7 @@ export class ServedCommitSession implements AssociationHandler {
     return this.#cookies.parts(state, false);
   }
 
-  #releaseCheckpoint(): void {
+  #releaseCheckpoint(result?: Message): void {
     const cookie = this.#heldCheckpoint;
     if (cookie === undefined) return;
     this.#heldCheckpoint = undefined;
@@ -402,11 +411,12 @@ export class ServedCommitSession implements AssociationHandler {
       type: 'commit',
       count: 0,
       hasCookie: true,
-      hasReply: false,
+      hasReply: result !== undefined,
       isCheckpoint: true,
     } as const;
     this.#control.send(commitNoticeMessage(notice));
     this.#control.send({ type: 'cookie', cookie });
+    if (result !== undefined) this.#transmit(result);
   }
 
   #keepCookie(cookie: Uint8Array): void {
