@@ -13,7 +13,7 @@ const film = fileURLToPath(new URL('../05-run/film.mp4', import.meta.url));
 const [, program = '', file = film, registrarAddress, elementId] = process.argv;
 const library = new Map([['film', readFileSync(file)]]);
 
-/** Each frame begins with its position, as one of RTP does. A frame without media is the last one. */
+/** Each frame begins with its position, as one of RTP does. */
 const positionBytes = 4;
 const frames = 200;
 
@@ -50,7 +50,6 @@ async function play(session: ServedSession, account: string, title: string, from
     await session.send(Buffer.concat([position(at), media.subarray(at, at + frameBytes)]));
     await pause(5);
   }
-  await session.send(position(media.length));
 }
 
 function position(offset: number): Buffer {
@@ -79,7 +78,6 @@ async function listen(): Promise<void> {
   let playedBytes = 0;
   let isKilled = false;
   for await (const { data } of session) {
-    if (data.length === positionBytes) break;
     hash.update(data.subarray(positionBytes)); // whatever comes: a gap or a repeat would show
     playedBytes += data.length - positionBytes;
     if (isKilled || playedBytes < source.length / 3) continue;

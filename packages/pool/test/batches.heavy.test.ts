@@ -2,7 +2,7 @@ import { until } from '@rserpool/testkit/until';
 import { expect, test } from 'vitest';
 import type { ApplicationMessage, BatchOptions, ServedSession, Session } from '../src/index.ts';
 import { deferred } from '../src/waiting.ts';
-import { startCommitPool, textOf } from './commit-pool.ts';
+import { byHand, startCommitPool, textOf } from './commit-pool.ts';
 import { ask, ignoreStalls } from './world.ts';
 
 const joined = (batch: readonly ApplicationMessage[]): string =>
@@ -31,7 +31,7 @@ async function sendAll(session: Session, text: string): Promise<void> {
 /** A session whose server the test drives by hand. */
 async function openPair() {
   const accepted = deferred<ServedSession>();
-  const pool = await startCommitPool({ serve: (served) => accepted.resolve(served) });
+  const pool = await startCommitPool({ serve: byHand((served) => accepted.resolve(served)) });
   const session = await pool.open();
   return { ...pool, session, served: await accepted.promise };
 }

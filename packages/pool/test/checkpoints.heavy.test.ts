@@ -8,7 +8,7 @@ import type {
   Session,
   SessionOptions,
 } from '../src/index.ts';
-import { keysOf, startCommitPool, textOf } from './commit-pool.ts';
+import { byHand, keysOf, startCommitPool, textOf } from './commit-pool.ts';
 import type { ElementOptions } from './world.ts';
 
 const bytes = (text: string): Buffer => Buffer.from(text);
@@ -20,7 +20,7 @@ async function next(session: Session | ServedSession): Promise<ApplicationMessag
 /** A session whose server's side the test drives. `served()` is the latest one. */
 async function start(sessionOptions: SessionOptions = {}, serverOptions: ElementOptions = {}) {
   const all: ServedSession[] = [];
-  const pool = await startCommitPool({ serve: (served) => void all.push(served), ...serverOptions });
+  const pool = await startCommitPool({ serve: byHand((served) => all.push(served)), ...serverOptions });
   const served = (): ServedSession => all.at(-1) ?? expect.fail();
   /** @returns the server's side that the action begins */
   const begun = async (action: () => unknown): Promise<ServedSession> => {

@@ -80,10 +80,11 @@ describe.each([true, false])('with commits: %s', (commits) => {
       expect(error.cause).toBe(earlier);
     });
 
-    test("disposal and the client's close do not hide that error", async () => {
+    test.each(['disposal', "the client's close"])('%s reports the loss only with commits', async (way) => {
       const { user, session } = await startFailed();
-      await expect(user.close()).resolves.toBeUndefined();
-      await expect(session[Symbol.asyncDispose]()).resolves.toBeUndefined();
+      const closed = way === 'disposal' ? session[Symbol.asyncDispose]() : user.close();
+      if (commits) expect(textsOf(await errorOf(closed))).toEqual(['row 0']);
+      else await expect(closed).resolves.toBeUndefined();
     });
   });
 

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { onTestFinished } from 'vitest';
 import type { Log, ServedSession, SessionOptions } from '../src/index.ts';
 import { newUser, startElement, startRegistrar } from './world.ts';
@@ -21,6 +22,16 @@ export async function join(served: ServedSession): Promise<void> {
     joined += message.text();
     await served.commit(message, { state: Buffer.from(joined), reply: joined });
   }
+}
+
+/** A `serve` that hands its sessions to the test, and keeps them open. */
+export function byHand(
+  onSession: (served: ServedSession) => unknown,
+): (served: ServedSession) => Promise<void> {
+  return async (served) => {
+    onSession(served);
+    await once(served, 'end');
+  };
 }
 
 /** A resumable server with commits, and a client. `warnings` has the text of each event's last entry. */

@@ -184,18 +184,21 @@ test.each(['plain', keys(1)] as const)('an empty state replaces the previous one
 });
 
 describe("the server's close", () => {
-  test('ends the loop after its message, and a commit after the loop counts', async () => {
+  test('ends the loop after its message, and a commit in a finally block counts', async () => {
     const busy = deferred();
     const { open, element, addServer } = await startPool({
       async serve(served) {
         const batch = [];
-        for await (const message of served) {
-          if (batch.push(message) < 2) continue;
-          busy.resolve();
-          await once(served, 'drain');
-          await served.close();
+        try {
+          for await (const message of served) {
+            if (batch.push(message) < 2) continue;
+            busy.resolve();
+            await once(served, 'drain');
+            await served.close();
+          }
+        } finally {
+          await served.commit(batch, { state: Buffer.from(`${batch.length} ${served.endReason} `) });
         }
-        await served.commit(batch, { state: Buffer.from(`${batch.length} ${served.endReason} `) });
       },
     });
     const session = await open();
@@ -265,6 +268,7 @@ describe('mistakes', () => {
         const batch = [];
         for await (const message of served) batch.push(message);
         read.resolve([served, batch]);
+        await once(served, 'end');
       },
     });
     const session = await open();

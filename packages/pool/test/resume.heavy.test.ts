@@ -1,7 +1,6 @@
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Log, ServedSession, SessionClosed } from '../src/index.ts';
-import { NodeHost } from '../src/network/node-host.ts';
 import { deferred, never } from '../src/waiting.ts';
 import { keysOf, startCommitPool } from './commit-pool.ts';
 import { ask, echo, ignoreStalls } from './world.ts';
@@ -238,65 +237,6 @@ describe('the cause that is reported', () => {
     else await element.drain(500);
     await until(() => warnings.has('messages not committed'));
     expect(warnings.get('messages not committed')).toMatch(text);
-  });
-});
-
-describe("a 'serve' that has returned", () => {
-  type Loop = (served: ServedSession, onMessage: () => Promise<void>) => Promise<void>;
-  const loops: [string, Loop][] = [
-    [
-      'messages',
-      async (served, work) => {
-        for await (const message of served) await work().then(() => served.commit(message));
-      },
-    ],
-    [
-      'batches',
-      async (served, work) => {
-        for await (const batch of served.batches({ maxWaitMs: 1 }))
-          await work().then(() => served.commit(batch));
-      },
-    ],
-  ];
-
-  /** Lets the test end the server's wait of 5 s. Call it after the session is open, since opening has timers of that length too. */
-  function waitByHand(): { isArmed: () => boolean; fire: () => void } {
-    const setTimer = vi.spyOn(NodeHost.prototype, 'setTimer');
-    onTestFinished(() => setTimer.mockRestore());
-    const timers = () => setTimer.mock.calls.filter(([delayMs]) => delayMs === 5_000);
-    return { isArmed: () => timers().length > 0, fire: () => timers().forEach(([, onExpiry]) => onExpiry()) };
-  }
-
-  describe.each(loops)('with a loop over %s', (_name, loop) => {
-    test.each([
-      ['it has caught an error', true],
-      ['its background loop has failed', false],
-    ])('is reported if %s', async (_how, isAwaited) => {
-      const { open, warnings } = await startCommitPool({
-        async serve(served) {
-          const running = loop(served, () => Promise.reject(new Error('deadlock'))).catch(() => undefined);
-          if (isAwaited) await running;
-        },
-      });
-      const session = await open();
-      const timer = waitByHand();
-      await session.send('a');
-      await until(timer.isArmed);
-      timer.fire();
-      expect(warnings.get('serve has returned')).toMatch(/1 of its messages/);
-    });
-
-    test('is not reported if that starts late, and works slowly in the background', async () => {
-      const accepted = deferred<ServedSession>();
-      const { open, warnings } = await startCommitPool({ serve: (served) => accepted.resolve(served) });
-      const session = await open();
-      const timer = waitByHand();
-      const committed = session.request('a');
-      await until(timer.isArmed);
-      void loop(await accepted.promise, () => Promise.resolve().then(timer.fire));
-      await committed;
-      expect(warnings.has('serve has returned')).toBe(false);
-    });
   });
 });
 

@@ -113,13 +113,12 @@ test('a server can commit the start of a batch, and fail at the rest', async () 
   const ended = deferred<unknown>();
   const { open, warnings } = await startCommitPool({
     async serve(served) {
+      served.on('end', () => ended.resolve(served.endReason));
       for await (const batch of served.batches({ maxMessages: 3, maxWaitMs: 10_000 })) {
         batches.push(batch.map((message) => message.text()).join(''));
         await served.commit(batch.slice(0, 2));
         served.fail(failure);
       }
-      await once(served, 'end');
-      ended.resolve(served.endReason);
     },
   });
   const session = await open();
@@ -134,8 +133,11 @@ test('a draining server can fail a session that it has begun to close', async ()
   const { open, element, addServer } = await startCommitPool({
     async serve(served) {
       served.on('drain', () => void served.close());
-      for await (const message of served) hasRead.resolve(message.text());
-      served.fail(failure);
+      try {
+        for await (const message of served) hasRead.resolve(message.text());
+      } catch {
+        served.fail(failure);
+      }
     },
   });
   const session = await open();

@@ -18,7 +18,7 @@ const cookieOf = (token: string): Buffer => Buffer.from(token.split('.')[3] ?? '
 /** A token whose state is the secret. */
 async function tokenOf(options: ElementOptions, session: SessionOptions = {}): Promise<string> {
   const upload = await (await startPool(options)).open({ source: false, ...session });
-  await upload.send(secret, { position: 7 });
+  await upload.request(secret, { position: 7 });
   await upload.close();
   return upload.save();
 }

@@ -151,9 +151,14 @@ export class Inbox<Message extends { readonly data: Uint8Array }> {
     this.#queue.retry();
   }
 
-  /** Drops the unread messages. */
-  clear(): void {
-    this.#queue.clear();
+  /** Drops an unread message, which then counts as read. */
+  remove(message: Message): void {
+    this.#queue.remove(message);
+  }
+
+  /** Drops the unread messages. @param error replaces a normal end, if there has been one */
+  clear(error?: Error): void {
+    this.#queue.clear(error);
   }
 
   /** Emits the waiting events now, and later ones at once, until the application reads again. */

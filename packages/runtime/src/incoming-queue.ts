@@ -102,8 +102,16 @@ export class IncomingQueue<T> implements AsyncIterableIterator<T> {
     }
   }
 
-  /** Drops the unread items. @internal */
-  clear(): void {
+  /** Drops an unread item. @internal */
+  remove(item: T): void {
+    const index = this.#items.indexOf(item, this.#first);
+    this.#items.copyWithin(this.#first + 1, this.#first, index);
+    this.#taken(item);
+  }
+
+  /** Drops the unread items. @param error replaces a normal end, if there has been one @internal */
+  clear(error?: Error): void {
+    this.#error ??= error;
     for (const item of this.#items.slice(this.#first)) this.#taken(item);
     this.retry();
   }

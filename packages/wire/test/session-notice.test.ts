@@ -63,6 +63,11 @@ it.each<[SessionNotice, number, string]>([
     0x8050,
     '00000200 00000007 00000005 4563686f31000000',
   ],
+  [
+    { type: 'welcome', poolHandle: pool, elementId: 9, readsWithdrawals: true },
+    0x8051,
+    '00000400 00000009 00000005 4563686f31000000',
+  ],
   [{ type: 'closing-ack' }, 0x8053, ''],
 ])('encodes and decodes %o', (notice, code, hex) => {
   const cause = causeOfNotice(notice);

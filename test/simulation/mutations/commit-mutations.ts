@@ -96,6 +96,27 @@ export const commitMutations: readonly Mutation[] = [
     to: 'void message;',
   },
   {
+    name: 'kept-request-awaited',
+    broken: 'the client stays at a server that has answered that it keeps a withdrawn request',
+    file: engine,
+    from: 'onWithdrawalFailed: () => this.#advance(),',
+    to: 'onWithdrawalFailed: () => undefined,',
+  },
+  {
+    name: 'result-dropped',
+    broken: "the client takes a result's checkpoint without the result",
+    file: engine,
+    from: 'this.#handler.onMessage(result, before);',
+    to: '',
+  },
+  {
+    name: 'completion-ignored',
+    broken: 'the client stays in a session that is complete',
+    file: link,
+    from: 'this.#owner.onComplete();',
+    to: '',
+  },
+  {
     name: 'log-without-message-limit',
     broken: 'maxQueuedMessages is ignored',
     file: log,
@@ -368,8 +389,8 @@ export const commitMutations: readonly Mutation[] = [
     broken: 'the end of the messages yields an empty batch',
     package: 'pool',
     file: batches,
-    from: 'batch.length === 0 || this.#source.isCutOff()',
-    to: 'this.#source.isCutOff()',
+    from: 'if (batch.length === 0) return done;',
+    to: '',
   },
   {
     name: 'partial-batch-dropped',
@@ -384,7 +405,7 @@ export const commitMutations: readonly Mutation[] = [
     broken: 'a batch is yielded although no commit would count',
     package: 'pool',
     file: batches,
-    from: 'batch.length === 0 || this.#source.isCutOff()',
-    to: 'batch.length === 0',
+    from: 'this.#source.throwIfCutOff();',
+    to: '',
   },
 ];

@@ -54,6 +54,8 @@ export class ControlChannel {
   readonly #badLimit: RateLimit;
   #profile: Profile;
   #isNextFree = false;
+  /** Further messages that the peer may send beyond the rate limit, at any time. */
+  #creditCount = 0;
 
   constructor(association: Sender, handler: ControlChannelHandler, options: ControlChannelOptions) {
     this.#association = association;
@@ -79,11 +81,17 @@ export class ControlChannel {
     this.#isNextFree = true;
   }
 
+  /** Takes the last message out of the rate limit. */
+  refund(): void {
+    this.#creditCount++;
+  }
+
   /** Handles a message with ASAP's payload protocol identifier. */
   receive({ data }: Message): void {
     const isFree = this.#isNextFree;
     this.#isNextFree = false;
-    if (!isFree && this.#allLimit?.take() === false) {
+    if (!isFree && this.#creditCount > 0) this.#creditCount--;
+    else if (!isFree && this.#allLimit?.take() === false) {
       this.#flooded('control messages');
       return;
     }

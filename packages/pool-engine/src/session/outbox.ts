@@ -32,11 +32,6 @@ export class Outbox {
     return this.#messages[this.#first];
   }
 
-  /** @param position the number of messages before it */
-  at(position: number): Message | undefined {
-    return position < 0 ? undefined : this.#messages[this.#first + position];
-  }
-
   toArray(): readonly Message[] {
     return this.#messages.slice(this.#first);
   }

@@ -53,7 +53,7 @@ export interface FailoverCompleted extends FailoverStarted {
 
 /** Why a session has ended. */
 export type SessionEnd =
-  /** `close` was called. */
+  /** `close` was called, or the server has completed the session. */
   | 'closed'
   /** `abort` was called. */
   | 'aborted'
@@ -81,6 +81,8 @@ export interface SessionClosed {
   readonly code: SessionEnd;
   /** With the code 'session-failed': what the server has passed to `fail`. */
   readonly failure?: SessionFailure;
+  /** With the code 'closed': the server has completed the session, because its `serve` has returned. */
+  readonly isComplete?: true;
   /**
    * Messages that were accepted for sending but not delivered, as far as the session knows; oldest first. With `resend: false`, those that
    * a failover has listed are left out.

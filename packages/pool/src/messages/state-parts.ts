@@ -86,9 +86,12 @@ function listOfParts(state: Uint8Array | StateParts): Uint8Array[] {
   return isBytes(state) ? [state] : [state.private, state.immutable, state.public];
 }
 
+/** No other server would do better, so a session with commits ends if `serve` does not catch this. */
+export class StateTooLargeError extends RSerPoolError {}
+
 function stateTooLarge(sizeBytes: number): RSerPoolError {
   const text = `session state: expected what fits into a cookie of 64 KiB, got ${sizeBytes} bytes; the maximum is 65,464 bytes, less in parts, and 65,524 with cookies: 'plain'; store large data elsewhere, and keep only its id in the state`;
-  return new RSerPoolError(ErrorCode.invalidArgument, text);
+  return new StateTooLargeError(ErrorCode.invalidArgument, text);
 }
 
 /** The originals are views of the cookie, which an application that writes into them would spoil. */

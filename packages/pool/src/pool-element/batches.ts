@@ -24,8 +24,8 @@ interface BatchSource {
   readonly host: Host;
   /** An iterator over the session's messages. Its `return` ends a pending read without a message, and it can be read again afterwards. */
   reader(): Reader;
-  /** Whether the session's messages were cut off, and no commit counts any more. */
-  isCutOff(): boolean;
+  /** Throws the error of the session's loops, if its messages were cut off and no commit counts any more. */
+  throwIfCutOff(): void;
 }
 
 const done = { done: true, value: undefined } as const;
@@ -33,16 +33,10 @@ const done = { done: true, value: undefined } as const;
 /** The loops over the batches of one session. A loop takes messages only while it waits for a batch, so it holds none at a `break`. */
 export class Batches {
   readonly #source: BatchSource;
-  /** The readers of the loops that have asked for a batch, and have not been left. */
-  readonly #openLoops = new Set<Reader>();
   #withheldCount = 0;
 
   constructor(source: BatchSource) {
     this.#source = source;
-  }
-
-  get hasOpenLoop(): boolean {
-    return this.#openLoops.size > 0;
   }
 
   /** Messages that were taken from the session but not yielded, because their batch is incomplete or was dropped. */
@@ -64,14 +58,12 @@ export class Batches {
     let lastRead: Promise<BatchResult> = Promise.resolve(done);
     return {
       next: () => {
-        if (!isLeft) this.#openLoops.add(reader);
         lastRead = lastRead.then(() => this.#collect(reader, limits, () => isLeft));
         return lastRead;
       },
       // A pending `next` resolves with the messages that it has taken so far.
       return: async () => {
         isLeft = true;
-        this.#openLoops.delete(reader);
         await reader.return?.();
         return done;
       },
@@ -88,14 +80,21 @@ export class Batches {
     let timer: Timer | undefined;
     while (batch.length < maxMessages && sizeBytes < fullBatchBytes && !isLeft()) {
       if (batch.length === 1) timer = this.#source.host.setTimer(maxWaitMs, () => void reader.return?.());
-      const { value: message } = await reader.next();
+      let message;
+      try {
+        ({ value: message } = await reader.next());
+      } catch (error) {
+        // In a drain, the messages so far can still be committed. The next read throws again.
+        if (batch.length === 0) throw error;
+      }
       if (message === undefined) break;
       batch.push(message);
       sizeBytes += message.data.length + messageOverheadBytes;
       this.#withheldCount++;
     }
     timer?.cancel();
-    if (batch.length === 0 || this.#source.isCutOff()) return done;
+    if (batch.length === 0) return done;
+    this.#source.throwIfCutOff();
     this.#withheldCount -= batch.length;
     return { done: false, value: batch };
   }

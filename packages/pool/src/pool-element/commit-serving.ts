@@ -6,17 +6,17 @@ import type { SessionFailure } from '@rserpool/wire';
 import { formatThrown } from '../format-thrown.ts';
 import { applicationMessage, incomingMessages, outgoingMessage } from '../messages/application-message.ts';
 import type { ApplicationMessage } from '../messages/application-message.ts';
-import { checkedState, isBytes, sendState } from '../messages/state-parts.ts';
+import { checkedState, sendState } from '../messages/state-parts.ts';
 import type { SavedState } from '../messages/state-parts.ts';
-import { checkOptions } from '../options/check-options.ts';
-import type { Checks } from '../options/check-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { deferred } from '../waiting.ts';
 import type { Deferred } from '../waiting.ts';
 import { SessionAdmission } from './admission/session-admission.ts';
 import { Batches } from './batches.ts';
+import { checkedCommitOptions } from './commit-options.ts';
 import { CommitOrder } from './commit-order.ts';
-import { MissingStateKeyError } from './missing-state-key.ts';
+import { finalFailureOf, isClosedError, oldClientFailures, returnedText } from './serve-ends.ts';
+import type { ServeState } from './serve-ends.ts';
 import type {
   BatchOptions,
   CommitOptions,
@@ -27,20 +27,6 @@ import { endReasonOf } from './serving-mode.ts';
 import type { ServingMode, SessionParts } from './serving-mode.ts';
 import type { UncommittedCause } from './session-log.ts';
 import type { CommitBacklog } from './session-metrics.ts';
-
-/** After `serve` has returned, other code may still start a loop or commit. The warning waits this long for that. */
-const abandonedAfterMs = 5_000;
-
-const clientTooOld: SessionFailure = {
-  code: 'client-too-old',
-  message:
-    'the server sends results with their checkpoints, which a client of 1.0.0 cannot read; upgrade the client',
-};
-
-const commitChecks: Checks<CommitOptions> = {
-  state: (value) => value, // checked with its parts
-  reply: (value) => value, // checked when it is copied
-};
 
 /**
  * Serves a session with commits. Whenever the session is to move, the unread messages are dropped, since the client still has them.
@@ -59,7 +45,11 @@ export class CommitServing implements ServingMode {
   #serve: (() => unknown) | undefined;
   /** Set when the session begins. Resolves when `serve` has returned. */
   #served: Promise<void> | undefined;
-  #isServing = false;
+  #serveState: ServeState = 'not-called';
+  /** What the loops throw. Undefined while the session is open, and after the client's close. */
+  #loopError: RSerPoolError | undefined;
+  /** Whether the application has got the event 'drain', even if the drain was called off. */
+  #wasDrained = false;
   /** Refused requests, and the unread messages at the end. */
   #droppedCount = 0;
   /** The messages whose commit was sent. */
@@ -74,8 +64,6 @@ export class CommitServing implements ServingMode {
   #closeCause: Exclude<UncommittedCause, 'returned'> | undefined;
   /** Whether `serve` was still running when the close was completed. */
   #wasServeCutOff = false;
-  /** Runs while messages are uncommitted, and neither `serve` nor a loop runs. It stays set after its warning, which comes only once. */
-  #abandonedTimer: Timer | undefined;
   /** Undefined until the application asks for batches. */
   #batches: Batches | undefined;
 
@@ -95,16 +83,17 @@ export class CommitServing implements ServingMode {
       onSealFailed: (thrown) => this.#onException(thrown, 'cookies threw'),
       onResealFailed: (thrown) => session.log.write('error', 'cookies threw', formatThrown(thrown)),
       onMessage: (received) => {
+        if (this.#serveState === 'returned') return this.#complete(true);
         const message = applicationMessage(received);
         const nowMs = session.settings.host.nowMs();
         if (this.#backlogCount === 0) this.#backlogSinceMs = nowMs;
         this.#admission.onArrival(message, nowMs);
         this.inbox.push(message);
         this.engine.checkIdle(); // it may have been refused
-        if (!this.#isServing) this.#watchForAbandoned();
       },
       isIdle: () => this.#backlogCount === 0 && (this.inbox.hasPendingRead || !this.#isServing),
       onTerms: (terms) => this.#admission.onTerms(terms),
+      onWithdrawal: (messageNumber) => this.#withdraw(messageNumber),
       onMessagesEnded: () => {
         this.#endReason = 'closed';
         this.inbox.end();
@@ -164,11 +153,6 @@ export class CommitServing implements ServingMode {
         this.engine.checkIdle();
         return result;
       },
-      return: () => {
-        const result = messages.return();
-        this.#watchForAbandoned();
-        return result;
-      },
     };
   }
 
@@ -176,10 +160,15 @@ export class CommitServing implements ServingMode {
     this.#batches ??= new Batches({
       host: this.#session.settings.host,
       reader: () => this.reader(),
-      // While the reason is 'closed', the application may rely on having got every message.
-      isCutOff: () => this.engine.hasEnded && this.#endReason !== undefined && this.#endReason !== 'closed',
+      throwIfCutOff: () => {
+        if (this.engine.hasEnded && this.#loopError !== undefined) throw this.#loopError;
+      },
     });
     return this.#batches.iterable(options);
+  }
+
+  onDrain(): void {
+    this.#wasDrained = true;
   }
 
   reseal(previous: CookieSeal | undefined): void {
@@ -192,6 +181,7 @@ export class CommitServing implements ServingMode {
 
   send(message: Message): Promise<void> {
     try {
+      this.#checkNotReturned();
       this.engine.send(message);
     } catch (thrown) {
       return Promise.reject(RSerPoolError.from(thrown));
@@ -200,21 +190,21 @@ export class CommitServing implements ServingMode {
   }
 
   sendResult(result: Message, state: SavedState): Promise<void> {
-    if (!this.engine.acceptsResults && !this.engine.hasEnded) this.fail(clientTooOld);
+    if (this.#serveState === 'returned') return this.send(result); // which rejects
+    if (!this.engine.acceptsResults && !this.engine.hasEnded) this.fail(oldClientFailures.result);
     this.#checkpoint('send', state, result);
     return this.#afterSend(result);
   }
 
   saveState(state: SavedState): void {
+    this.#checkNotReturned();
     this.#checkpoint('saveState', state);
   }
 
   commit(given: ApplicationMessage | readonly ApplicationMessage[], options: CommitOptions): Promise<void> {
+    this.#checkNotReturned();
     const messages = (Array.isArray(given) ? given : [given]) as readonly ApplicationMessage[];
-    if (isBytes(options))
-      throw invalidArgument('commit: expected { state, reply } as the second argument, got bytes');
-    const { state, reply } = checkOptions('commit', options, commitChecks);
-    const checked = state === undefined ? undefined : checkedState(state);
+    const { state, reply } = checkedCommitOptions(options);
     this.#order.check(messages);
     if (messages.length === 0) {
       if (reply === undefined) return Promise.resolve();
@@ -224,7 +214,7 @@ export class CommitServing implements ServingMode {
     }
     const replyMessage = reply === undefined ? undefined : outgoingMessage(reply, {}, 'reply');
     const nowMs = this.#session.settings.host.nowMs();
-    this.#sendCommit(messages.length, checked, replyMessage, nowMs);
+    this.#sendCommit(messages.length, state, replyMessage, nowMs);
     this.#order.onCommitted(messages.length);
     this.#admission.onFinished(this.#order.committedCount, nowMs);
     if (state !== undefined) this.#session.restored.onSaved();
@@ -285,8 +275,13 @@ export class CommitServing implements ServingMode {
     return this.#readCount + this.inbox.unreadCount - this.#committedCount;
   }
 
-  get #isUnattended(): boolean {
-    return !this.#isServing && !this.inbox.hasOpenLoop && this.#batches?.hasOpenLoop !== true;
+  get #isServing(): boolean {
+    return this.#serveState === 'running';
+  }
+
+  /** The messages that the application has got, and has not passed to `commit`. */
+  get #heldCount(): number {
+    return this.#readCount - (this.#batches?.withheldCount ?? 0) - this.#order.committedCount;
   }
 
   get #uncommittedCause(): UncommittedCause {
@@ -298,8 +293,7 @@ export class CommitServing implements ServingMode {
   /** The state must not include a message that the next server would get again. */
   #checkpoint(method: string, given: SavedState, result?: Message): void {
     const state = checkedState(given);
-    const takenCount = this.#readCount - (this.#batches?.withheldCount ?? 0);
-    if (takenCount > this.#order.committedCount)
+    if (this.#heldCount > 0)
       throw invalidArgument(
         `${method}: a message that was read is not committed yet, so a failover would apply it to this state again; pass the state to session.commit(message, { state }), and use ${method} only for checkpoints after that`,
       );
@@ -330,31 +324,54 @@ export class CommitServing implements ServingMode {
   }
 
   async #runServe(): Promise<void> {
-    this.#isServing = true;
+    this.#serveState = 'running';
     try {
       await this.#serve?.();
+      if (this.engine.localEnd === undefined && !this.engine.hasEnded) this.#onReturned();
     } catch (thrown) {
       if (!this.#isEndOfSession(thrown)) this.#onException(thrown, 'serve threw');
     }
-    this.#isServing = false;
+    if (this.#isServing) this.#serveState = 'stopped';
     this.finishClose();
-    this.engine.checkIdle();
-    this.#watchForAbandoned();
   }
 
-  /** Warns if `serve` has returned, for example from a `catch` around its loop, and nothing else takes care of the messages. */
-  #watchForAbandoned(): void {
-    if (!this.#isUnattended || this.#abandonedTimer !== undefined || this.engine.hasEnded) return;
-    const committedCount = this.#committedCount;
-    if (this.#backlogCount === 0) return;
-    this.#abandonedTimer = this.#session.settings.host.setTimer(abandonedAfterMs, () => {
-      if (this.#isUnattended && this.#committedCount === committedCount && !this.engine.hasEnded) {
-        this.#session.log.serveHasReturned(this.#backlogCount);
-        return;
-      }
-      this.#abandonedTimer = undefined;
-      this.#watchForAbandoned();
-    });
+  /** `serve` has returned in a session that is still open, and so ends it. */
+  #onReturned(): void {
+    const { log, settings } = this.#session;
+    this.#serveState = 'returned';
+    if (this.#endReason === 'closed' && this.#backlogCount === 0) return; // the client is closing the connection
+    // A job may have stopped for the drain. If it has finished, the next server finds that in its state.
+    if (this.#wasDrained || settings.isDraining?.() === true || settings.isSick?.() === true)
+      void this.close();
+    else if (this.#heldCount > 0) {
+      log.messagesNotCommitted(this.#heldCount, 'returned');
+      this.#endLoop('aborted');
+      this.engine.fail();
+    } else this.#complete(this.#backlogCount > 0);
+  }
+
+  /** A client of 1.0.0 knows no completion, and ends by a message of the application. So it stays connected, unless it sends more. */
+  #complete(hasUnread: boolean): void {
+    this.#endLoop('closed-by-server');
+    if (this.engine.acceptsResults) this.engine.complete();
+    else if (hasUnread) this.engine.failForGood(oldClientFailures.complete);
+    else this.engine.checkIdle();
+  }
+
+  /** Logs the mistake too, since a timer or a listener may ignore the error. */
+  #checkNotReturned(): void {
+    if (this.#serveState !== 'returned') return;
+    this.#session.log.usedAfterReturn(returnedText);
+    throw new RSerPoolError(ErrorCode.closed, returnedText);
+  }
+
+  #withdraw(messageNumber: number): boolean {
+    const message = this.#admission.withdraw(messageNumber);
+    if (message === undefined) return false;
+    this.#droppedCount++;
+    this.inbox.remove(message);
+    this.inbox.retry();
+    return true;
   }
 
   #sendCommit(
@@ -387,10 +404,14 @@ export class CommitServing implements ServingMode {
 
   #endLoop(reason: ServedSessionEndReason): void {
     this.#endReason = reason;
+    if (reason !== 'closed') {
+      const text = this.#serveState === 'returned' ? returnedText : `the session is over: ${reason}`;
+      this.#loopError ??= new RSerPoolError(ErrorCode.closed, text);
+    }
     this.#droppedCount += this.inbox.unreadCount;
     this.#admission.onUnreadDropped();
-    this.inbox.clear();
-    this.inbox.end();
+    this.inbox.clear(this.#loopError);
+    this.inbox.end(this.#loopError);
   }
 
   #waitForRoom(): Promise<void> {
@@ -402,16 +423,17 @@ export class CommitServing implements ServingMode {
     this.#room = undefined;
   }
 
-  /** Whether an exception only says that the session has ended: a send failed, or the signal stopped some work. */
+  /** Whether an exception only says that the session has ended: a loop or a send failed, or the signal stopped some work. */
   #isEndOfSession(thrown: unknown): boolean {
-    if (!this.#session.over.isAborted || !(thrown instanceof Error)) return false;
-    return thrown instanceof RSerPoolError ? thrown.code === ErrorCode.closed : thrown.name === 'AbortError';
+    if (this.#loopError !== undefined && thrown === this.#loopError) return true;
+    return this.#session.over.isAborted && isClosedError(thrown);
   }
 
   #onException(thrown: unknown, event: string, fields: { readonly listener?: string } = {}): void {
     if (!this.engine.hasEnded) this.#endLoop('aborted');
-    if (thrown instanceof MissingStateKeyError) this.engine.failForGood(MissingStateKeyError.failure);
-    else this.engine.fail();
+    const failure = finalFailureOf(thrown);
+    if (failure === undefined) this.engine.fail();
+    else this.engine.failForGood(failure);
     this.#session.log.write('error', event, formatThrown(thrown), fields);
     this.#session.hooks.onError?.(thrown);
   }
@@ -426,15 +448,13 @@ export class CommitServing implements ServingMode {
     const reason = endReasonOf(downReason, localEnd !== undefined && !isComplete);
     const undelivered = [...unacknowledged, ...this.#unsent.splice(0)];
     // After a failure, uncommitted messages are normal.
-    const hasReturned = localEnd === undefined && !this.#isServing;
-    if (hasReturned || localEnd === 'closed')
+    if (localEnd === 'closed')
       log.messagesNotCommitted(
         uncommittedCount - (this.#batches?.withheldCount ?? 0),
         this.#uncommittedCause,
       );
     log.messagesNotDelivered('info', undelivered.length, reason);
     this.#closeTimer?.cancel();
-    this.#abandonedTimer?.cancel();
     this.#endLoop(reason);
     this.#releaseSenders();
     this.#closed.resolve({ reason, undelivered });

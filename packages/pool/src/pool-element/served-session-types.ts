@@ -7,7 +7,7 @@ import type { StateBytes } from '../messages/state-text.ts';
 export type ServedSessionEndReason =
   /** The client has closed the session gracefully, so all of its messages to this server have arrived. */
   | 'closed'
-  /** The server has closed, rejected or failed the session. Except after `fail`, the client may continue at another server. */
+  /** The server has closed, rejected, failed or completed the session. After the first two, the client may continue at another server. */
   | 'closed-by-server'
   /** One side has aborted the session. */
   | 'aborted'
@@ -31,7 +31,7 @@ export interface ServedSessionEvents {
   state: [state: StateBytes, origin: CookieOrigin | undefined];
   /** Without commits: the client's state cannot be trusted, so the session has been rejected. With commits, `serve` is not called then. */
   'state-refused': [reason: StateRefusal];
-  /** The element is shutting down: close the session, or finish soon. A long job should save a last checkpoint. */
+  /** The element is shutting down: call `close()` to move the session to another server now. Otherwise the drain does that later. */
   drain: [];
   /** The session is over at this element, and the loop has read its messages. The argument lists those that the user did not receive. */
   end: [reason: DownReason, undelivered: readonly Message[]];

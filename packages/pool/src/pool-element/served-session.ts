@@ -43,8 +43,9 @@ const servedSendOptionNames = [...sendOptionNames, 'state'];
  * The server's side of a session of the message API. Receive messages with `for await`, and confirm them with {@link commit}. With
  * `commits: false`, use {@link saveState} and {@link send} instead, and make requests idempotent.
  *
- * After a failover, `serve` starts with the state of the previous server in {@link state}. The loop ends normally however the session ends;
- * {@link endReason} says how.
+ * After a failover, `serve` starts with the state of the previous server in {@link state}. With commits, the loop ends normally only if the
+ * client has closed the session, and otherwise throws an error that `serve` need not catch. When `serve` returns, the session is complete,
+ * unless it is moving to another server. So `serve` must await all that it does with the session.
  * @example
  * ```ts
  * import { PoolElement, type ServedSession } from 'rserpool';
@@ -157,6 +158,7 @@ export class ServedSession
 
   /** Tells the application that the server is shutting down. @param cancelled says that the drain was called off @internal */
   emitDrain(cancelled?: AbortSignal): void {
+    this.#mode.onDrain?.();
     this.#events.run('drain', () => this.hooks.onDrain?.());
     this.#events.emitAndRetain('drain', [], () => cancelled?.aborted !== true);
   }
@@ -196,7 +198,7 @@ export class ServedSession
   }
 
   /**
-   * How the session has ended; undefined while further messages can arrive. The loop ends normally in every case. 'closed' does not prove
+   * How the session has ended; undefined while further messages can arrive. A job checks it between its steps. 'closed' does not prove
    * that an upload is complete: it may have begun at another server, or the client may have closed after an error.
    */
   get endReason(): ServedSessionEndReason | undefined {
@@ -250,7 +252,7 @@ export class ServedSession
    * The messages in order, as arrays that are never empty; this needs the option `commits`. Pass each array to {@link commit}.
    *
    * A batch ends when it is full or has waited for `maxWaitMs`, and also at the client's `close` and in a drain. An incomplete batch is
-   * dropped if its commit would no longer count; the next server then gets its messages. Nothing is read ahead, so after a `break`, the
+   * dropped if its commit would no longer count; the next server then gets its messages. The loop throws as that of the session does. Nothing is read ahead, so after a `break`, the
    * next loop of either kind continues with the next message.
    * @throws `RSerPoolError` with the code `invalid-argument`, for a wrong option or without the option `commits`.
    * @example
@@ -316,7 +318,7 @@ export class ServedSession
 
   /**
    * Ends the session for good, and tells the client why; this needs the option `commits`. Use it for input that no server could accept.
-   * Earlier commits count, later ones are dropped, and the loop ends. The client tries no other server. It gets an `RSerPoolError` with
+   * Earlier commits count, later ones are dropped, and the loop throws. The client tries no other server. It gets an `RSerPoolError` with
    * the code `session-failed`, whose `failure` has your code and message.
    *
    * Call it before you commit the last message, since a client that is closing does not wait for more.
@@ -343,7 +345,8 @@ export class ServedSession
    * the messages that are queued; the client resends or reports all others. The promise resolves with the undelivered messages, and never
    * rejects.
    *
-   * With `commits`, the loop ends after its current message, and commits count until `serve` returns.
+   * With `commits`, the loop throws after its current message, and commits count until `serve` returns. To end a session instead of moving it,
+   * just return from `serve`.
    */
   close(): Promise<ServedSessionClosed> {
     return this.#mode.close();
@@ -381,7 +384,10 @@ export class ServedSession
     return this;
   }
 
-  /** Messages in order. After leaving a loop, you can start another one. */
+  /**
+   * Messages in order. After leaving a loop, you can start another one.
+   * @throws With commits, an `RSerPoolError` with the code `closed` if the session ends otherwise than by the client's `close`.
+   */
   [Symbol.asyncIterator](): AsyncIterator<ApplicationMessage, undefined> {
     return this.#mode.reader();
   }

@@ -63,6 +63,8 @@ export interface ServingMode {
   carry(layerOn: (engine: ServedSessionEngine) => ServedSessionHandler): void;
   reader(): AsyncIterator<ApplicationMessage, undefined>;
   batches(options: BatchOptions): AsyncIterable<ApplicationMessage[]>;
+  /** The application is about to get the event 'drain'. */
+  onDrain?(): void;
   reseal?(previous: CookieSeal | undefined): void;
   onListenerFailed(thrown: unknown, listener: string): void;
   send(message: Message): Promise<void>;

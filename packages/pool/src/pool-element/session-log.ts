@@ -9,7 +9,7 @@ const maxLoggedFailureLength = 1_000;
 
 const uncommittedAdvice = {
   returned:
-    "'serve' must pass every message to session.commit before it returns, including the last batch after its loop",
+    "'serve' must pass every message to session.commit before it returns; if it has caught an error, throw that instead, and if it collects batches, use session.batches",
   sick: 'the server has sent its clients away because its health check failed, which is expected in an outage',
   drain:
     "a drain has cut 'serve' off, so give 'drain' more time, and check that 'serve' commits every message",
@@ -55,9 +55,8 @@ export class SessionLog {
     if (count > 0) this.write(level, 'messages not delivered', text);
   }
 
-  serveHasReturned(count: number): void {
-    const text = `'serve' has returned and no loop reads the session, but ${count} of its messages are not committed; the session stays open, and its client waits. If 'serve' has caught an error, throw it or call session.close(), so that the client moves to another server`;
-    this.write('warn', 'serve has returned', text);
+  usedAfterReturn(text: string): void {
+    this.#warnOnce('serve has returned', text);
   }
 
   messagesNotCommitted(count: number, cause: UncommittedCause): void {

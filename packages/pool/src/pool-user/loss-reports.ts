@@ -75,7 +75,7 @@ export class UnreportedLosses {
 
 /**
  * Tracks what the application knows of a session's loss. The session's `close` reports a loss unless it was given up. Disposal and the
- * client's `close` report it only if no error has, so that they do not hide that error.
+ * client's `close` report it only if that has not been done.
  */
 export class LossReport {
   readonly #client: UnreportedLosses;

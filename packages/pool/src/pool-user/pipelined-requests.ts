@@ -14,7 +14,7 @@ interface PendingRequest {
 /**
  * Waits for the requests of a session with commits. One that fails is withdrawn in the same step, so that no commit can come in between.
  *
- * A withdrawal causes a failover, which restarts the work on all other requests. In a steady flow, the next request would then expire before
+ * A withdrawal can cause a failover, which restarts the work on all other requests. In a steady flow, the next request would then expire before
  * its work is done, and so would every later one. So two timeouts in a row shed load: all requests that have used half of their time fail.
  */
 export class PipelinedRequests {

@@ -80,6 +80,11 @@ export function sessionClosed(what: string): RSerPoolError {
   );
 }
 
+export function sessionComplete(what: string): RSerPoolError {
+  const text = `${what}: the server has completed the session, because its 'serve' has returned, and reads no further message; open a new one with 'openSession'`;
+  return new RSerPoolError(ErrorCode.closed, text);
+}
+
 /** The server's code is not the error's, so that it cannot be mistaken for one of the library, such as `timeout`. */
 function sessionFailed(what: string, failure: SessionFailure): RSerPoolError {
   const text = `${what}: the server has ended the session with '${printable(failure.code)}': ${printable(failure.message)}`;

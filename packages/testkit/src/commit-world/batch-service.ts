@@ -10,6 +10,7 @@ import type { PromiseClock } from './promise-clock.ts';
 import type { SourceCounts } from './source-counts.ts';
 
 const maxWorkMs = 30;
+const cutOff = new Error('the client has not closed the session');
 
 interface BatchServiceOptions {
   readonly resumable: boolean;
@@ -100,7 +101,9 @@ class BatchServer {
     this.#batches = new Batches({
       host,
       reader: () => this.#reader(),
-      isCutOff: () => this.#end === 'down',
+      throwIfCutOff: () => {
+        if (this.#end === 'down') throw cutOff;
+      },
     });
     clock.watch(this.#serve());
   }
@@ -113,8 +116,9 @@ class BatchServer {
 
   #endMessages(end: 'close' | 'drain' | 'down'): void {
     this.#end = end;
-    if (end !== 'close') this.#inbox.clear();
-    this.#inbox.end();
+    const error = end === 'close' ? undefined : cutOff;
+    if (end !== 'close') this.#inbox.clear(error);
+    this.#inbox.end(error);
     this.#options.clock.wake();
   }
 
@@ -131,7 +135,13 @@ class BatchServer {
 
   async #serve(): Promise<void> {
     const { counts, violation } = this.#options;
-    while (await this.#loop()) counts.leftLoops++;
+    try {
+      while (await this.#loop()) counts.leftLoops++;
+      if (this.#end === 'drain')
+        violation('only-a-close-ends-the-loop', 'the batches ended normally in a drain');
+    } catch (error) {
+      if (error !== cutOff) throw error;
+    }
     if (this.#batches.withheldCount > 0) {
       if (this.#end !== 'down') violation('batches-lose-nothing', `a batch was dropped at a ${this.#end}`);
       counts.droppedBatches++;

@@ -44,6 +44,8 @@ export class ChainClient {
   readonly #plan: ReturnType<typeof planOf>;
   /** The id of the session's last message, if that is fatal. */
   readonly #fatalId: number | undefined;
+  /** The id of the message whose job completes the session. The client then never closes, and its later messages cross the completion. */
+  readonly #lastJobId: number | undefined;
 
   constructor(user: UserProcess, options: ChainClientOptions) {
     const { kind, draw, counts } = options;
@@ -53,6 +55,9 @@ export class ChainClient {
     this.#plan = planOf(draw);
     const endsFatally = kind !== 'calm' && counts.sessions % fatalSessionPeriod === 0;
     this.#fatalId = endsFatally ? this.#plan.messageCount : undefined;
+    const { messageCount } = this.#plan;
+    const isCompleted = !endsFatally && messageCount > 0 && draw.chance(0.25);
+    this.#lastJobId = isCompleted ? Math.max(1, messageCount - draw.integer(0, 3)) : undefined;
     const ignore = (): void => undefined;
     this.#engine = new CommitSessionEngine(
       {
@@ -119,8 +124,11 @@ export class ChainClient {
     this.#later(this.#plan.meanPauseMs, () => {
       const { phase } = this.#engine.state;
       if (phase === 'closing' || phase === 'closed') return;
-      if (this.#ledger.entries.length === this.#plan.messageCount) this.#engine.close();
-      else if (this.#options.draw.chance(this.#plan.requestShare)) this.#request();
+      const id = this.#ledger.entries.length + 1;
+      if (id > this.#plan.messageCount) {
+        if (this.#lastJobId === undefined) this.#engine.close();
+      } else if (id !== this.#lastJobId && this.#options.draw.chance(this.#plan.requestShare))
+        this.#request();
       else if (this.#engine.send(this.#newEntry('sent').message) === 'sent') this.#onRoom();
       else this.#options.counts.fullLogs++;
     });
@@ -152,9 +160,12 @@ export class ChainClient {
     const replyBytes = draw.chance(0.02) ? largeReplyBytes : 1;
     const id = this.#ledger.entries.length + 1;
     const drawnKind = isPoison ? 'poison' : draw.oneOf('write', 'write', 'write', 'read');
+    const isLast = id === this.#lastJobId;
+    const hasJob = isLast || (id !== this.#fatalId && drawnKind === 'write' && draw.chance(0.03));
     const link: Link = {
       id,
       kind: id === this.#fatalId ? 'fatal' : drawnKind,
+      ...(hasJob && { kind: 'write', job: { resultsLeft: draw.integer(0, 12), isLast } }),
       batchSize,
       replyBytes: draw.chance(replyShare) ? replyBytes : 0,
     };
@@ -164,11 +175,12 @@ export class ChainClient {
     return entry;
   }
 
-  #onClosed({ code, failure, undelivered }: SessionClosed): void {
+  #onClosed({ code, failure, undelivered, isComplete }: SessionClosed): void {
     const { kind, counts, onEnd } = this.#options;
     const { committed, uncommitted } = this.#ledger.checkEnd(this.#state, undelivered);
     const isAllowed = code === 'closed' ? uncommitted === 0 : kind === 'impatient';
-    if (code === 'session-failed') this.#checkFailure(failure, uncommitted);
+    if (isComplete === true) this.#checkCompletion();
+    else if (code === 'session-failed') this.#checkFailure(failure, uncommitted);
     else if (!isAllowed)
       this.violation('all-is-delivered', `it ended as '${code}' with ${uncommitted} uncommitted messages`);
     counts.committed += committed;
@@ -176,6 +188,13 @@ export class ChainClient {
     if (code === 'session-failed') counts.failedSessions++;
     else if (code !== 'closed' && code !== 'aborted') counts.givenUp++;
     onEnd();
+  }
+
+  #checkCompletion(): void {
+    const { job } = this.#state;
+    if (job?.isLast !== true || job.resultsLeft > 0)
+      this.violation('completion-follows-results', `it was completed with the job ${JSON.stringify(job)}`);
+    this.#options.counts.completedSessions++;
   }
 
   /** The server has committed all messages before the fatal one. */

@@ -54,7 +54,7 @@ export class ChainLedger {
       this.#violation('log-is-bounded', `${kept.length} messages of ${sizeBytes} bytes are uncommitted`);
   }
 
-  /** Checks the final state and all replies. @returns how many messages and requests were committed, and how many were not */
+  /** Checks the final state, and all replies and results. @returns how many messages and requests were committed, and how many were not */
   checkEnd(state: Chain, undelivered: readonly Message[]): { committed: number; uncommitted: number } {
     const entries = this.entries.filter(({ status }) => status !== 'withdrawn');
     const uncommitted = undelivered.length + entries.filter(({ status }) => status === 'requested').length;
@@ -69,6 +69,13 @@ export class ChainLedger {
     for (const { link } of entries) {
       chain = extended(chain, link);
       if (link.replyBytes > 0) replies.push({ id: link.id, hash: chain.hash });
+      if (link.job === undefined) continue;
+      // Only the last job may be unfinished, and then its state says which results the client has got.
+      const isCurrent = link.id === state.lastId && link === entries.at(-1)?.link;
+      const resultsLeft = isCurrent ? (state.job?.resultsLeft ?? 0) : 0;
+      for (let left = link.job.resultsLeft - 1; left >= resultsLeft; left--)
+        replies.push({ id: link.id, hash: chain.hash, resultsLeft: left });
+      chain = { ...chain, job: { ...link.job, resultsLeft } };
     }
     this.#expect('state-has-each-message-once', state, chain);
     this.#expect('replies-come-once', this.#replies, replies);

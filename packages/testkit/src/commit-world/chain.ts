@@ -11,18 +11,31 @@ export interface Link {
   readonly batchSize: number;
   /** Above 0, the server commits at once, with a {@link Reply} of at least this size. */
   readonly replyBytes: number;
+  /** The server commits this write at once, and runs the job before it reads on. */
+  readonly job?: Job;
+}
+
+export interface Job {
+  /** The results that are still to be sent, each with its checkpoint. */
+  readonly resultsLeft: number;
+  /** Whether the server completes the session after them. */
+  readonly isLast: boolean;
 }
 
 /** A session's state. A lost, repeated or reordered write changes its hash. */
 export interface Chain {
   readonly lastId: number;
   readonly hash: number;
+  /** Of the last write. */
+  readonly job?: Job;
 }
 
 export interface Reply {
   /** Of the message that it answers. */
   readonly id: number;
   readonly hash: number;
+  /** Only in a result of that message's job. */
+  readonly resultsLeft?: number;
 }
 
 /** Marks a server's message that belongs to no commit. */
@@ -30,8 +43,9 @@ export const noteProtocolId = 77;
 
 export const emptyChain: Chain = { lastId: 0, hash: 1 };
 
-export function extended(chain: Chain, { id, kind }: Link): Chain {
-  return kind === 'read' ? chain : { lastId: id, hash: (chain.hash * 48_271 + id) % 2_147_483_647 };
+export function extended(chain: Chain, { id, kind, job }: Link): Chain {
+  if (kind === 'read') return chain;
+  return { lastId: id, hash: (chain.hash * 48_271 + id) % 2_147_483_647, ...(job && { job }) };
 }
 
 const encoder = new TextEncoder();
@@ -53,6 +67,11 @@ export const noCommitCounts = {
   processed: 0,
   undelivered: 0,
   withdrawn: 0,
+  /** Withdrawn requests that a server has dropped, without a failover. */
+  droppedRequests: 0,
+  /** Results that servers have sent with their checkpoints. */
+  results: 0,
+  completedSessions: 0,
   largeReplies: 0,
   /** Partial batches that were committed after the end of the messages. */
   lastBatches: 0,

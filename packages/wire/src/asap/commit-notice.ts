@@ -22,22 +22,41 @@ interface SessionIdle {
   readonly type: 'idle';
 }
 
-/** The session notices that are sent only after both sides have agreed to commits. */
-export type CommitNotice = SessionCommit | EndOfMessages | SessionIdle;
+/** The pool element's application has finished the session. It will commit no further message. */
+interface SessionComplete {
+  readonly type: 'complete';
+}
 
-const causeCodes = { commit: 0x8054, 'end-of-messages': 0x8055, idle: 0x8057 } as const;
+/** The pool user takes a request back. The element answers with a Refusal if it has dropped the request, and otherwise with this notice. */
+interface Withdrawal {
+  readonly type: 'withdrawal';
+  /** As in a Refusal. */
+  readonly messageNumber: number;
+}
+
+/** The session notices that are sent only after both sides have agreed to commits. */
+export type CommitNotice = SessionCommit | EndOfMessages | SessionIdle | SessionComplete | Withdrawal;
+
+const causeCodes = {
+  commit: 0x8054,
+  'end-of-messages': 0x8055,
+  idle: 0x8057,
+  complete: 0x805b,
+  withdrawal: 0x805c,
+} as const;
 const hasCookieFlag = 1;
 const hasReplyFlag = 2;
 const checkpointFlag = 4;
-const commitBytes = 8;
+/** Of a Commit and of a Withdrawal. */
+const contentBytes = 8;
 
 export function causeOfCommitNotice(notice: CommitNotice): ErrorCause {
-  const writer = new ByteWriter(commitBytes);
+  const writer = new ByteWriter(contentBytes);
   if (notice.type === 'commit') {
     const parts = (notice.hasCookie ? hasCookieFlag : 0) | (notice.hasReply ? hasReplyFlag : 0);
     writer.u32(parts | (notice.isCheckpoint === true ? checkpointFlag : 0));
     writer.u32(notice.count);
-  }
+  } else if (notice.type === 'withdrawal') writer.u64(BigInt(notice.messageNumber));
   return { code: causeCodes[notice.type], data: writer.finish() };
 }
 
@@ -45,8 +64,11 @@ export function causeOfCommitNotice(notice: CommitNotice): ErrorCause {
 export function commitNoticeOfCause({ code, data }: ErrorCause): CommitNotice | undefined {
   if (code === causeCodes['end-of-messages']) return { type: 'end-of-messages' };
   if (code === causeCodes.idle) return { type: 'idle' };
-  if (code !== causeCodes.commit || data.length < commitBytes) return undefined;
+  if (code === causeCodes.complete) return { type: 'complete' };
+  if (data.length < contentBytes) return undefined;
   const reader = new ByteReader(data);
+  if (code === causeCodes.withdrawal) return { type: 'withdrawal', messageNumber: Number(reader.u64()) };
+  if (code !== causeCodes.commit) return undefined;
   const flags = reader.u32();
   return {
     type: 'commit',

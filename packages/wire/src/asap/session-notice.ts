@@ -47,6 +47,8 @@ export interface SessionWelcome {
   readonly idleNotices?: true;
   /** The element reads the user's terms. */
   readonly readsTerms?: true;
+  /** With `commits`: the element answers the notice Withdrawal. */
+  readonly readsWithdrawals?: true;
   /** For how long the element has been running without a stall of its event loop. */
   readonly steadyMs?: number;
 }
@@ -80,6 +82,7 @@ const idleNoticesFlag = 64;
 const readsTermsFlag = 128;
 const steadyTimeFlag = 256;
 const acceptsResultsFlag = 512;
+const readsWithdrawalsFlag = 1024;
 const maxSteadyMs = 0xffffffff;
 const readCountBytes = 12;
 
@@ -115,6 +118,7 @@ function greetingFlags(notice: SessionHello | SessionWelcome): number {
       shared |
       (notice.resumable === true ? resumableFlag : 0) |
       (notice.readsTerms === true ? readsTermsFlag : 0) |
+      (notice.readsWithdrawals === true ? readsWithdrawalsFlag : 0) |
       (notice.steadyMs === undefined ? 0 : steadyTimeFlag)
     );
   return (
@@ -153,6 +157,7 @@ function readNotice(code: number, reader: ByteReader): SessionNotice | undefined
         type: 'welcome',
         ...((flags & resumableFlag) !== 0 && { resumable: true }),
         ...((flags & readsTermsFlag) !== 0 && { readsTerms: true }),
+        ...((flags & readsWithdrawalsFlag) !== 0 && { readsWithdrawals: true }),
         ...greeting,
         ...((flags & steadyTimeFlag) !== 0 && { steadyMs: readSteadyMs(greeting.poolHandle, reader) }),
       };

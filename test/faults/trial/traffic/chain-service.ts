@@ -35,11 +35,14 @@ export async function serveChain(session: ServedSession, onWork: () => void): Pr
     await session.commit(batch.splice(0), { state: Buffer.from(chain), reply: chain.padEnd(replyBytes) });
   };
   let link: Link | undefined;
-  for await (const message of session) {
-    onWork();
-    chain = extended(chain, message.text());
-    link = JSON.parse(message.text()) as Link;
-    if (batch.push(message) >= link.batchSize) await commit(link);
+  try {
+    for await (const message of session) {
+      onWork();
+      chain = extended(chain, message.text());
+      link = JSON.parse(message.text()) as Link;
+      if (batch.push(message) >= link.batchSize) await commit(link);
+    }
+  } finally {
+    if (link !== undefined && batch.length > 0) await commit(link); // also in a drain
   }
-  if (link !== undefined && batch.length > 0) await commit(link);
 }

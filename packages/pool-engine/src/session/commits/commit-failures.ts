@@ -77,7 +77,7 @@ export const commitProblems = {
   closedEarly:
     "the last server closed the session without committing a message; unless it was draining, check that 'serve' calls session.commit before it closes",
   timeout: (timeoutMs: number): string =>
-    `the server has committed no message for ${timeoutMs} ms; 'serve' must pass every message to session.commit, including the last batch after its loop and those that arrive during a job with checkpoints. If a batch is slow or large, or 'serve' waits for a database, raise 'commitTimeoutMs' or 'maxQueuedBytes'`,
+    `the server has committed no message for ${timeoutMs} ms; 'serve' must pass every message to session.commit, including those that arrive during a job with checkpoints. If a batch is slow or large, or 'serve' waits for a database, raise 'commitTimeoutMs' or 'maxQueuedBytes'`,
   unreadReplies: (timeoutMs: number): string =>
     `commits have waited behind unread replies for ${timeoutMs} ms; read the session with 'for await' while you send, or commit without a reply`,
 } as const;
@@ -101,7 +101,7 @@ export function greetingProblem(end: LinkEnd, isPoolKnown: boolean): string | un
 /** Why a server that had agreed has sent the session away. The search cannot know this, and would only say that it finds no server. */
 export const departureProblems: Readonly<Partial<Record<LinkEnd, string>>> = {
   failed:
-    "'serve' has thrown at the last server, so check that server's log; if this began with a deploy, it may be unable to read the format of the session's state",
+    "'serve' has thrown at the last server, or returned without committing, so check that server's log; if this began with a deploy, it may be unable to read the format of the session's state",
   aborted: commitProblems.aborted,
   'state-refused': stateRefusedText,
   rejected:
@@ -115,7 +115,7 @@ export function lastLossText(end: LinkEnd, { commitTimeoutMs, silenceTimeoutMs }
     'no-welcome':
       "the last server has not confirmed the session's state in time; restoring it may block the server",
     failed:
-      "'serve' has thrown, so check the servers' logs. Retry errors that last longer than a few seconds inside 'serve'. To skip a bad message that can never succeed, commit it; to end the session with a reason, call session.fail",
+      "'serve' has thrown, or returned without committing, so check the servers' logs. Retry errors that last longer than a few seconds inside 'serve'. To skip a bad message that can never succeed, commit it; to end the session with a reason, call session.fail",
     aborted: commitProblems.aborted,
     lost: "the last connection was lost; the network has dropped it, or the server's process or machine has stopped",
     silent: `the last server was silent for ${silenceTimeoutMs} ms (silenceTimeoutMs); 'serve' may have waited for a database or for a full batch, or the server was blocked or cut off. Raise that option above the longest such wait, or remove it`,

@@ -30,6 +30,8 @@ import type { SessionEngineOptions } from '../session-options.ts';
 import { TermsSender } from '../terms-sender.ts';
 import type { MessageTerms } from '../terms-sender.ts';
 import { commitNoticeMessage, noticeOf } from './commit-message.ts';
+import { HostWatch } from './host-watch.ts';
+import { Withdrawals } from './withdrawals.ts';
 
 /** A commit of which all parts have arrived. */
 export interface Commit {
@@ -72,6 +74,7 @@ export interface LinkStart {
 }
 
 export interface CommitLinkOwner {
+  hasUncommitted(): boolean;
   /** The server has shown that it is alive, and is about to get the cookie. */
   onWelcome(): void;
   /** The server has agreed to commits, and was sent the cookie, so it can get messages. */
@@ -79,7 +82,12 @@ export interface CommitLinkOwner {
   onCommit(commit: Commit): void;
   /** The server's application waits for the next message. */
   onIdle(): void;
-  onRefusal(refusal: RequestRefusal): void;
+  /** @param wasAskedFor whether it answers a withdrawal */
+  onRefusal(refusal: RequestRefusal, wasAskedFor: boolean): void;
+  /** The server keeps a withdrawn request, or has not answered. */
+  onWithdrawalFailed(): void;
+  /** The server's application has finished the session. Nothing that follows counts. */
+  onComplete(): void;
   /** The server holds the oldest uncommitted message back, because it is overloaded. */
   onHold(): void;
   /** A message that belongs to no commit. */
@@ -115,6 +123,7 @@ type State =
 export class CommitLink implements AssociationHandler {
   readonly element: SessionElement;
   readonly association: Association;
+  readonly withdrawals: Withdrawals;
   /** Undefined until the server has agreed to commits. */
   agreedAtMs: number | undefined;
   readonly #options: Required<SessionEngineOptions>;
@@ -122,11 +131,13 @@ export class CommitLink implements AssociationHandler {
   readonly #owner: CommitLinkOwner;
   readonly #control: ControlChannel;
   readonly #terms = new TermsSender((notice) => this.#control.send(noticeMessage(notice)));
+  readonly #hostWatch: HostWatch;
   /** Limits the wait for the Welcome, then for the confirmation of a token, and later for the close that follows the server's final receipt. */
   #timer: Timer;
   #state: State = { name: 'greeting' };
   /** The commit whose cookie or reply is still to come. */
   #partial: { readonly notice: SessionCommit; readonly cookie: Uint8Array | undefined } | undefined;
+  #readsWithdrawals = false;
   #hasNewState = false;
   #isCongested = false;
   #cardCount = 0;
@@ -134,7 +145,7 @@ export class CommitLink implements AssociationHandler {
   constructor(
     connection: ElementConnection,
     start: LinkStart,
-    options: Required<SessionEngineOptions>,
+    options: Required<SessionEngineOptions> & { readonly commitTimeoutMs: number },
     owner: CommitLinkOwner,
   ) {
     this.element = connection.element;
@@ -151,6 +162,15 @@ export class CommitLink implements AssociationHandler {
       onFlood: () => this.leave('misbehaved'),
     };
     this.#control = new ControlChannel(this.association, controlHandler, options);
+    this.withdrawals = new Withdrawals(options.host, options.commitTimeoutMs, {
+      send: (messageNumber) => this.#sendWithdrawal(messageNumber),
+      onTimeout: () => owner.onWithdrawalFailed(),
+    });
+    this.#hostWatch = new HostWatch(connection, options, {
+      hasUncommitted: () => owner.hasUncommitted(),
+      ping: () => this.#sendWithdrawal(0), // no message has that number
+      onHostDead: () => this.leave('lost'),
+    });
     this.#timer = this.#awaitWelcome();
     connection.moveTo(this);
     if (this.element.transport.use === 'data-control') this.#control.send(noticeMessage(start.hello));
@@ -186,6 +206,11 @@ export class CommitLink implements AssociationHandler {
     this.#isCongested = !this.association.send(message);
   }
 
+  /** Asks the server to drop a request, unless it is of 1.0.0. */
+  withdraw(messageNumber: number): void {
+    if (this.#readsWithdrawals) this.withdrawals.ask(messageNumber);
+  }
+
   /** Tells the server that no further message follows. */
   endMessages(): void {
     if (this.#state.name !== 'open') return;
@@ -208,8 +233,10 @@ export class CommitLink implements AssociationHandler {
     const partial = this.#partial;
     if (message.payloadProtocolId === PayloadProtocol.asap) this.#control.receive(message);
     else if (this.#isGreeting) this.#onUnexpected();
-    else if (partial === undefined) this.#owner.onMessage(message);
-    else if (this.#awaitsCookie) this.#onUnexpected();
+    else if (partial === undefined) {
+      this.#hostWatch.update(true);
+      this.#owner.onMessage(message);
+    } else if (this.#awaitsCookie) this.#onUnexpected();
     else this.#collect(partial.notice, partial.cookie, message);
   }
 
@@ -228,6 +255,8 @@ export class CommitLink implements AssociationHandler {
 
   onDown(reason: DownReason): void {
     this.#timer.cancel();
+    this.withdrawals.stop();
+    this.#hostWatch.stop();
     if (this.#state.name !== 'left')
       this.#state = { name: 'left', end: reason === 'unreachable' ? 'lost' : reason };
     this.#owner.onDown(this.#state.end);
@@ -235,6 +264,11 @@ export class CommitLink implements AssociationHandler {
 
   get #awaitsCookie(): boolean {
     return this.#partial?.notice.hasCookie === true && this.#partial.cookie === undefined;
+  }
+
+  #sendWithdrawal(messageNumber: number): void {
+    if (this.#readsWithdrawals && this.isActive)
+      this.#control.send(commitNoticeMessage({ type: 'withdrawal', messageNumber }));
   }
 
   #awaitWelcome(): Timer {
@@ -273,11 +307,23 @@ export class CommitLink implements AssociationHandler {
     else if (this.agreedAtMs === undefined && notice?.type === 'receipt') this.leave('rejected');
     else if (this.#isGreeting || this.#partial !== undefined) this.#onUnexpected();
     else if (notice?.type === 'commit') this.#collect(notice);
-    else if (notice?.type === 'idle') this.#owner.onIdle();
-    else if (notice?.type === 'refusal') this.#owner.onRefusal(notice);
-    else if (notice?.type === 'hold') this.#owner.onHold();
+    else if (notice?.type === 'idle') this.#onIdle();
+    else if (notice?.type === 'refusal')
+      this.#owner.onRefusal(notice, this.withdrawals.onAnswer(notice.messageNumber));
+    else if (notice?.type === 'withdrawal') {
+      if (this.withdrawals.onAnswer(notice.messageNumber)) this.#owner.onWithdrawalFailed();
+    } else if (notice?.type === 'complete') {
+      this.#ignoreRest('closed');
+      this.#owner.onComplete();
+    } else if (notice?.type === 'hold') this.#owner.onHold();
     else if (notice?.type === 'receipt') this.#onReceipt(notice, failureOf(message));
     else this.#onUnexpected();
+  }
+
+  #onIdle(): void {
+    this.#hostWatch.update(false);
+    this.withdrawals.onProgress();
+    this.#owner.onIdle();
   }
 
   #onRejection(message: AsapError): void {
@@ -290,6 +336,7 @@ export class CommitLink implements AssociationHandler {
     const { hello, isResuming } = this.#start;
     this.#timer.cancel();
     this.#terms.onWelcome(welcome);
+    this.#readsWithdrawals = welcome.readsWithdrawals === true;
     if (!isWantedElement(hello, welcome)) {
       logWrongPool(host, poolHandle, this.element.elementId, welcome);
       this.leave('wrong-pool');
@@ -315,6 +362,7 @@ export class CommitLink implements AssociationHandler {
     this.#timer.cancel();
     this.#state = { name: 'open' };
     this.agreedAtMs = this.#options.host.nowMs();
+    this.#hostWatch.update(this.#start.cookie !== undefined);
     this.#owner.onAgreed();
   }
 
@@ -322,7 +370,9 @@ export class CommitLink implements AssociationHandler {
     const lacksPart = (notice.hasCookie && cookie === undefined) || (notice.hasReply && reply === undefined);
     this.#partial = lacksPart ? { notice, cookie } : undefined;
     if (lacksPart) return;
+    if (notice.count > 0) this.withdrawals.onProgress();
     const isEmpty = notice.count === 0 && notice.isCheckpoint !== true;
+    if (!isEmpty) this.#hostWatch.update(true);
     if (cookie !== undefined && !isEmpty && !this.#hasNewState) {
       this.#hasNewState = true;
       if (this.#start.cookie !== undefined && wasMisread(this.#start.cookie, cookie)) {

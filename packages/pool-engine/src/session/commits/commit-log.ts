@@ -18,11 +18,13 @@ export class CommitLog {
   readonly #sent = new Outbox(Infinity, Infinity);
   readonly #unsent = new Outbox(Infinity, Infinity);
   readonly #requests = new Map<Message, SessionRequest>();
-  /** Requests that were given up after they had been sent. They keep their places until the session leaves the server. */
+  /** Requests that were given up after they had been sent. They keep their places until the server drops them, or the session leaves it. */
   readonly #withdrawn = new Set<Message>();
   #countBeforeWithdrawn = Infinity;
-  /** The messages that the current server has committed or refused. */
-  #settledCount = 0;
+  /** How many messages the current server has been sent. */
+  #lastNumber = 0;
+  /** The sent requests, also the withdrawn ones, with their numbers at the current server; oldest first. */
+  readonly #numbers = new Map<Message, number>();
   /** Requests that an earlier server has had. */
   readonly #resent = new WeakSet<Message>();
 
@@ -68,10 +70,18 @@ export class CommitLog {
     return this.#requests.get(message)?.terms;
   }
 
+  /** See {@link RequestRefusal.messageNumber}. Undefined unless the message is a request at the current server. */
+  numberOf(message: Message | undefined): number | undefined {
+    return message && this.#numbers.get(message);
+  }
+
   /** Returns the next message for the current server, and counts it as sent. */
   takeUnsent(): Message | undefined {
     const message = this.#unsent.shift();
-    if (message !== undefined) this.#sent.append(message);
+    if (message === undefined) return undefined;
+    this.#sent.append(message);
+    this.#lastNumber++;
+    if (this.#requests.has(message)) this.#numbers.set(message, this.#lastNumber);
     return message;
   }
 
@@ -79,31 +89,28 @@ export class CommitLog {
   commit(count: number): (SessionRequest | undefined)[] {
     const requests = [];
     for (let message; requests.length < count && (message = this.#sent.shift()) !== undefined;) {
-      const { position } = message as PositionedMessage;
-      if (position === undefined) this.unpositionedCount++;
-      else this.position = position;
+      if (!('position' in message)) this.unpositionedCount++;
+      this.position = (message as PositionedMessage).position ?? this.position;
       requests.push(this.#requests.get(message));
-      this.#requests.delete(message);
+      if (this.#requests.delete(message)) this.#numbers.delete(message);
     }
     this.#countBeforeWithdrawn -= count;
-    this.#settledCount += count;
     return requests;
   }
 
   /**
-   * Removes a request that the current server has refused, and tells its caller. A server refuses in order, and commits only earlier
-   * messages before that, so all settled messages precede this one.
+   * Removes a request that the current server has refused, and tells its caller, unless that has withdrawn it.
    * @returns false if the message is no request, or is not at that server
    */
   refuse({ messageNumber, reason }: RequestRefusal): boolean {
-    const position = messageNumber - 1 - this.#settledCount;
-    const message = this.#sent.at(position);
+    const [message] = this.#numbers.entries().find(([, number]) => number === messageNumber) ?? [];
     if (message === undefined) return false;
+    const position = this.#sent.positionOf(message) ?? Infinity;
     const request = this.#requests.get(message);
     if (request?.terms === undefined && !this.#withdrawn.delete(message)) return false;
     this.#requests.delete(message);
     this.#sent.remove(message);
-    this.#settledCount++;
+    this.#numbers.delete(message);
     if (position < this.#countBeforeWithdrawn) this.#countBeforeWithdrawn--;
     else if (request === undefined) this.#findFirstWithdrawn();
     request?.onRefused?.(reason, this.#resent.has(message));
@@ -127,7 +134,8 @@ export class CommitLog {
     const messages = this.#sent.takeAll().filter((message) => !this.#withdrawn.has(message));
     for (const message of messages) if (this.#requests.has(message)) this.#resent.add(message);
     this.#unsent.prepend(messages);
-    this.#settledCount = 0;
+    this.#lastNumber = 0;
+    this.#numbers.clear();
     this.#withdrawn.clear();
     this.#countBeforeWithdrawn = Infinity;
   }

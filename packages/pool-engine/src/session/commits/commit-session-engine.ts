@@ -118,6 +118,8 @@ export class CommitSessionEngine {
   #problem: string | undefined;
   /** Defined once a server has ended the session for good. */
   #failure: SessionFailure | undefined;
+  /** Whether a server has finished the session. */
+  #isComplete = false;
   /** How the session lost its server. Undefined once it has the next one. */
   #departure: LinkEnd | undefined;
   /** The last end of a link that has counted as a loss. */
@@ -256,8 +258,8 @@ export class CommitSessionEngine {
 
   /**
    * Sends a message, and reports its commit. After `close`, the request is ignored.
-   * @returns a function that withdraws the request, unless it is committed. If the server already has it, the session leaves that server
-   * when the messages before the request are committed. Leaving sooner would restart their work.
+   * @returns a function that withdraws the request, unless it is committed. If the server's application already has it, the session leaves that
+   * server when the messages before the request are committed. Leaving sooner would restart their work.
    * @throws TransportError for an invalid message
    */
   request(request: SessionRequest): Withdraw {
@@ -266,6 +268,8 @@ export class CommitSessionEngine {
     this.#advance();
     return (cause) => {
       if (!this.#log.withdraw(request)) return;
+      const messageNumber = this.#log.numberOf(request.message);
+      if (messageNumber !== undefined) this.#activeLink?.withdraw(messageNumber);
       this.#withdrawalEnd = cause === 'timeout' ? 'request-timeout' : 'requested';
       this.#advance();
       if (this.#isSenderWaiting) this.#options.host.setTimer(0, () => this.#notifyWritable());
@@ -339,11 +343,14 @@ export class CommitSessionEngine {
     } as const;
     const start = { hello, cookie, isResuming: this.#isResuming, isPoolKnown: this.#isPoolKnown };
     const link: CommitLink = new CommitLink(connection, start, this.#options, {
+      hasUncommitted: () => this.#log.length > 0,
       onWelcome: () => this.#losses.onVisit(connection.element, cookie !== undefined),
       onIdle: () => this.#losses.onIdle(),
       onAgreed: () => this.#onAgreed(link),
       onCommit: (commit) => this.#onCommit(link, commit),
-      onRefusal: (refusal) => this.#onRefusal(link, refusal),
+      onRefusal: (refusal, wasAskedFor) => this.#onRefusal(link, refusal, wasAskedFor),
+      onWithdrawalFailed: () => this.#advance(),
+      onComplete: () => this.#onComplete(link),
       onHold: () => this.#excuseServer(),
       onMessage: (message) => this.#onMessage(message),
       onFailure: (failure) => this.#onFailure(failure),
@@ -440,12 +447,12 @@ export class CommitSessionEngine {
     if (!isValid) link.leave('misbehaved');
   }
 
-  #onRefusal(link: CommitLink, refusal: RequestRefusal): void {
+  #onRefusal(link: CommitLink, refusal: RequestRefusal, wasAskedFor: boolean): void {
     if (!this.#log.refuse(refusal)) {
       link.leave('misbehaved');
       return;
     }
-    this.#excuseServer();
+    if (!wasAskedFor) this.#excuseServer();
     this.#notifyWritable();
     this.#advance();
   }
@@ -475,6 +482,13 @@ export class CommitSessionEngine {
   #onFailure(failure: SessionFailure): void {
     this.#failure = failure;
     this.#beginEnd('session-failed');
+  }
+
+  /** The messages that are left in the log have crossed the notice, and are reported as undelivered. */
+  #onComplete(link: CommitLink): void {
+    if (this.#isOver) return;
+    this.#isComplete = true;
+    this.#completeClose(link);
   }
 
   #countReceived({ data }: Message): void {
@@ -588,7 +602,7 @@ export class CommitSessionEngine {
 
   /** Sends what the server can take, and moves a close forward. */
   #advance(): void {
-    if (this.#log.countBeforeWithdrawn === 0) this.#activeLink?.leave(this.#withdrawalEnd);
+    if (this.#log.countBeforeWithdrawn === 0) this.#leaveWithdrawnRequest();
     const link = this.#activeLink;
     for (let message; link?.canSend === true && (message = this.#log.takeUnsent()) !== undefined;) {
       link.send(message, this.#log.termsOf(message) ?? this.#sendTerms);
@@ -600,6 +614,13 @@ export class CommitSessionEngine {
       else if (this.#log.sentCount === this.#log.length) link?.endMessages();
     }
     this.#updateTimers();
+  }
+
+  /** The oldest message is a withdrawn request. Unless its server may still drop it, only a failover keeps it out of the state. */
+  #leaveWithdrawnRequest(): void {
+    const link = this.#activeLink;
+    if (link?.withdrawals.isPending(this.#log.numberOf(this.#log.oldest)) === false)
+      link.leave(this.#withdrawalEnd);
   }
 
   #notifyWritable(): void {
@@ -616,7 +637,8 @@ export class CommitSessionEngine {
     if (hasServer && isAnswerDue && !this.#isPaused) this.#silenceWatchdog.start();
     else this.#silenceWatchdog.stop();
 
-    const isWithdrawing = this.#log.countBeforeWithdrawn !== Infinity;
+    const isStalled = this.#activeLink?.withdrawals.isStalled === true && this.#log.length > 0;
+    const isWithdrawing = isStalled || this.#log.countBeforeWithdrawn !== Infinity;
     if (hasServer && (isClosing || isWithdrawing || this.#isSenderWaiting)) this.#commitWatchdog.start();
     else this.#commitWatchdog.stop();
 
@@ -661,7 +683,8 @@ export class CommitSessionEngine {
     this.#search.end();
     this.#closeWatchdog?.stop();
     const failure = this.#failure;
-    this.#handler.onClosed({ code, undelivered: this.#log.takeUndelivered(), ...(failure && { failure }) });
+    const how = { ...(failure && { failure }), ...(this.#isComplete && { isComplete: true as const }) };
+    this.#handler.onClosed({ code, undelivered: this.#log.takeUndelivered(), ...how });
   }
 }
 

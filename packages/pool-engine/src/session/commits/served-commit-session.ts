@@ -42,6 +42,8 @@ export interface ServedCommitHandler extends Pick<
   onResealFailed?(thrown: unknown): void;
   /** The terms of the following messages. */
   onTerms?(terms: SessionTerms): void;
+  /** The client takes a request back. @returns whether it was dropped, which the application's reading it prevents */
+  onWithdrawal?(messageNumber: number): boolean;
   /** The client is closing, and all its messages have arrived. It waits for their commits. */
   onMessagesEnded(): void;
   /** The client has all that was sent before `beginClose`. */
@@ -91,6 +93,8 @@ export class ServedCommitSession implements AssociationHandler {
   #clientCookie: Uint8Array | undefined;
   /** The latest checkpoint, while the connection is congested. It is sent before whatever follows it. */
   #heldCheckpoint: Uint8Array | undefined;
+  /** The client's messages, less its withdrawals. Each message may be withdrawn, however many control messages that makes. */
+  #withdrawableCount = 0;
   #hasGreeted = false;
   #acceptsResults = false;
   #isCongested = false;
@@ -122,6 +126,7 @@ export class ServedCommitSession implements AssociationHandler {
       commits: true,
       extendedStates: true,
       ...(handler.isIdle !== undefined && { idleNotices: true }),
+      ...(handler.onWithdrawal !== undefined && { readsWithdrawals: true }),
       ...(resumable === true && { resumable }),
       ...(options.readsTerms === true && { readsTerms: true }),
       ...(options.steadyClock && { steadyMs: options.steadyClock.steadyMs() }),
@@ -242,6 +247,18 @@ export class ServedCommitSession implements AssociationHandler {
     this.#end('closed', receipt('closed'));
   }
 
+  /**
+   * Tells the client that the session is complete. It needs {@link acceptsResults}. The client closes the connection, since it may take
+   * any time to read the results before this notice.
+   */
+  complete(): void {
+    if (this.hasEnded) return;
+    this.#localEnd = 'closed';
+    this.#stopReceiving('ending');
+    this.#releaseCheckpoint();
+    this.#control.send(commitNoticeMessage({ type: 'complete' }));
+  }
+
   /** As `close`, but the client counts it as a failure. */
   fail(): void {
     this.#end('failed', receipt('failed'));
@@ -275,6 +292,7 @@ export class ServedCommitSession implements AssociationHandler {
     else if (this.#state === 'restoring') this.abort();
     else {
       this.#control.onApplicationMessage();
+      this.#withdrawableCount++;
       if (this.#state !== 'open') return;
       this.#idleWatchdog.stop();
       this.#handler.onMessage(message);
@@ -314,13 +332,25 @@ export class ServedCommitSession implements AssociationHandler {
     } else if (this.#state === 'restoring') {
       if (message.type === 'cookie-echo') this.#restore(message.cookie);
       else this.abort();
-    } else if (this.#state === 'half-closed') {
+    } else if (notice?.type === 'withdrawal') this.#onWithdrawal(notice.messageNumber);
+    else if (this.#state === 'half-closed') {
       if (notice?.type === 'closing-ack') this.#handler.onCloseAcknowledged();
     } else if (notice?.type === 'end-of-messages') {
       this.#stopReceiving('half-closed');
       this.#handler.onMessagesEnded();
     } else if (notice?.type === 'terms') this.#handler.onTerms?.(notice);
     else this.#control.ignore(message);
+  }
+
+  #onWithdrawal(messageNumber: number): void {
+    if (this.#withdrawableCount > 0) {
+      this.#withdrawableCount--;
+      this.#control.refund();
+    }
+    if (this.#handler.onWithdrawal?.(messageNumber) === true) {
+      this.notify({ type: 'refusal', reason: 'too-late', messageNumber });
+      this.checkIdle();
+    } else this.#control.send(commitNoticeMessage({ type: 'withdrawal', messageNumber }));
   }
 
   #greet(): void {

@@ -134,6 +134,23 @@ export class SessionAdmission implements SliceWaiter, HeldSession {
     this.#stopWaiting();
   }
 
+  /** Forgets an unread request. @returns it, or undefined if a loop has taken it. The caller must ask the gate again. */
+  withdraw(messageNumber: number): ApplicationMessage | undefined {
+    let previous: Arrival | undefined;
+    let arrival = this.#oldest;
+    while (arrival !== undefined && arrival.number !== messageNumber)
+      [previous, arrival] = [arrival, arrival.next];
+    if (arrival === undefined) return undefined;
+    if (arrival === this.#newest) this.#newest = previous;
+    if (previous !== undefined) previous.next = arrival.next;
+    else {
+      this.#oldest = arrival.next;
+      this.#stopWaiting();
+      if (this.#takenCount === 0) this.onAllFinished(true); // it has been counted since it arrived
+    }
+    return arrival.message;
+  }
+
   /** The gate of the inbox. @param message the oldest unread one */
   judge(message: ApplicationMessage): GateVerdict {
     const arrival = this.#oldest;
