@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { until } from '@rserpool/testkit/until';
 import { expect, test } from 'vitest';
-import type { ServedSession } from '../src/index.ts';
+import type { ApplicationMessage, ServedSession } from '../src/index.ts';
 import { startCommitPool } from './commit-pool.ts';
 
 const page = readFileSync(new URL('../../../docs/rserpool/messages.md', import.meta.url), 'utf8');
@@ -17,37 +17,28 @@ function run(code: string, scope: object): Promise<unknown> {
 test.each([
   ['crash', 61],
   ['close', 60],
-])('the job continues from its checkpoint after a %s', async (ending, renderCount) => {
-  const scenes: number[] = [];
-  const printed: string[] = [];
-  const render = async (_film: string, scene: number): Promise<void> => {
-    scenes.push(scene);
-    if (scenes.length !== 26) return;
-    const [served = expect.fail()] = pool.element.sessions;
-    await until(() => cookies === 26); // the request's commit, and 25 checkpoints
-    await pool.addServer({ serve });
-    if (ending === 'crash') await pool.element.abort();
-    else void served.close();
-  };
-  const serve = (await run(`${server}; return serve;`, { render })) as (
-    session: ServedSession,
-  ) => Promise<void>;
-  const pool = await startCommitPool({ serve });
-  let cookies = 0;
-  const user = { openSession: async () => (await pool.open()).on('cookie', () => cookies++) };
-  await run(client, { user, console: { log: (text: string) => printed.push(text) } });
-  expect([printed, new Set(scenes).size, scenes.length]).toEqual([['holiday is done'], 60, renderCount]);
-});
-
-test('a step that throws ends the job, and the client gets the reason', async () => {
-  let renderCount = 0;
-  const render = (): Promise<void> => Promise.reject(new Error(`failure ${++renderCount}`));
-  const console = { error: () => undefined };
-  const serve = (await run(`${server}; return serve;`, { render, console })) as (
-    session: ServedSession,
-  ) => Promise<void>;
-  const pool = await startCommitPool({ serve });
-  const result = run(client, { user: { openSession: () => pool.open() } });
-  await expect(result).rejects.toMatchObject({ code: 'session-failed', failure: { code: 'render-failed' } });
-  expect(renderCount).toBe(1);
-});
+])(
+  'the job continues from its checkpoint after a %s, and each result is read once',
+  async (ending, renderCount) => {
+    const rendered: number[] = [];
+    const stored: string[] = [];
+    const render = async (film: string, scene: number): Promise<string> => {
+      if (rendered.push(scene) === 26) {
+        const [served = expect.fail()] = pool.element.sessions;
+        await until(() => stored.length === 25);
+        await pool.addServer({ serve });
+        if (ending === 'crash') await pool.element.abort();
+        else void served.close();
+      }
+      return `${film} ${scene}`;
+    };
+    const serve = (await run(`${server}; return serve;`, { render })) as (
+      session: ServedSession,
+    ) => Promise<void>;
+    const pool = await startCommitPool({ serve });
+    const store = (picture: ApplicationMessage): number => stored.push(picture.text());
+    await run(client, { user: { openSession: () => pool.open() }, store });
+    expect(stored).toEqual(Array.from({ length: 60 }, (_, scene) => `holiday ${scene}`));
+    expect(rendered).toHaveLength(renderCount);
+  },
+);

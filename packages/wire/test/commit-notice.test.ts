@@ -12,6 +12,8 @@ it.each<[CommitNotice, number, string]>([
   ],
   [{ type: 'end-of-messages' }, 0x8055, ''],
   [{ type: 'idle' }, 0x8057, ''],
+  [{ type: 'complete' }, 0x805b, ''],
+  [{ type: 'withdrawal', messageNumber: 2 ** 32 + 1 }, 0x805c, '0000000100000001'],
 ])('encodes and decodes %o', (notice, code, hex) => {
   const cause = causeOfCommitNotice(notice);
   expect([cause.code, hexText(cause.data)]).toEqual([code, hex]);

@@ -1,6 +1,6 @@
+import { batchMutations } from './batch-mutations.ts';
 import type { Mutation } from './mutation.ts';
 
-const batches = 'pool-element/batches.ts';
 const engine = 'session/commits/commit-session-engine.ts';
 const failures = 'session/commits/commit-failures.ts';
 const link = 'session/commits/commit-link.ts';
@@ -368,44 +368,5 @@ export const commitMutations: readonly Mutation[] = [
     from: 'hasCurrentId && (current === seal || current.open(cookie, pool).ok)',
     to: 'hasCurrentId',
   },
-  {
-    name: 'batch-without-timer',
-    broken: 'a partial batch waits forever',
-    package: 'pool',
-    file: batches,
-    from: 'if (batch.length === 1) timer',
-    to: 'if (false) timer',
-  },
-  {
-    name: 'batch-too-long',
-    broken: 'a batch has one message more than maxMessages',
-    package: 'pool',
-    file: batches,
-    from: 'batch.length < maxMessages',
-    to: 'batch.length <= maxMessages',
-  },
-  {
-    name: 'empty-batch',
-    broken: 'the end of the messages yields an empty batch',
-    package: 'pool',
-    file: batches,
-    from: 'if (batch.length === 0) return done;',
-    to: '',
-  },
-  {
-    name: 'partial-batch-dropped',
-    broken: 'only full batches are yielded',
-    package: 'pool',
-    file: batches,
-    from: 'if (message === undefined) break;',
-    to: 'if (message === undefined) { timer?.cancel(); return done; }',
-  },
-  {
-    name: 'batch-after-the-end',
-    broken: 'a batch is yielded although no commit would count',
-    package: 'pool',
-    file: batches,
-    from: 'this.#source.throwIfCutOff();',
-    to: '',
-  },
+  ...batchMutations,
 ];
