@@ -191,7 +191,8 @@ export class CommitServing implements ServingMode {
 
   sendResult(result: Message, state: SavedState): Promise<void> {
     if (this.#serveState === 'returned') return this.send(result); // which rejects
-    if (!this.engine.acceptsResults && !this.engine.hasEnded) this.fail(oldClientFailures.result);
+    if (this.#isServing && !this.engine.acceptsResults && !this.engine.hasEnded)
+      this.fail(oldClientFailures.result);
     this.#checkpoint('send', state, result);
     return this.#afterSend(result);
   }
