@@ -74,9 +74,16 @@ describe("when 'serve' returns", () => {
     ['its own close', 2, (served: ServedSession) => void served.close()],
     ['a rejection', 2, (served: ServedSession) => served.reject()],
   ])('after %s, the next server finishes the job', async (_, lastStep, stop) => {
+    const isOpen = deferred();
     const serve = (served: ServedSession) =>
-      count(served, (step) => step === lastStep && served.state === undefined && stop(served));
-    const session = await (await startCommitPool({ serve })).open();
+      count(served, async (step) => {
+        if (step !== lastStep) return;
+        await isOpen.promise;
+        await until(() => session.state.messagesReceived === step);
+        stop(served);
+      });
+    const session: Session = await (await startCommitPool({ serve })).open();
+    isOpen.resolve();
     expect([await readAll(session), session.state.failovers]).toEqual(['12345', 1]);
   });
 
@@ -258,13 +265,13 @@ describe('a withdrawn request', () => {
     const { open, addServer } = await startCommitPool({
       serve: byHand((served) => accepted.resolve(served)),
     });
-    const session = await open();
+    const session = await open({ commitTimeoutMs: Infinity });
     await addServer();
     const controller = new AbortController();
     const request = session.request('x', { signal: controller.signal });
     await (await accepted.promise)[Symbol.asyncIterator]().next();
     controller.abort();
-    await expect(request).rejects.toThrow('[aborted]');
+    await Promise.all([expect(request).rejects.toThrow('[aborted]'), once(session, 'failover')]);
     expect([await ask(session, 'a'), session.state.failovers]).toEqual(['a', 1]);
   });
 

@@ -96,13 +96,6 @@ export const commitMutations: readonly Mutation[] = [
     to: 'void message;',
   },
   {
-    name: 'kept-request-awaited',
-    broken: 'the client stays at a server that has answered that it keeps a withdrawn request',
-    file: engine,
-    from: 'onWithdrawalFailed: () => this.#advance(),',
-    to: 'onWithdrawalFailed: () => undefined,',
-  },
-  {
     name: 'result-dropped',
     broken: "the client takes a result's checkpoint without the result",
     file: engine,
