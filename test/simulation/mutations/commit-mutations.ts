@@ -1,6 +1,6 @@
+import { batchMutations } from './batch-mutations.ts';
 import type { Mutation } from './mutation.ts';
 
-const batches = 'pool-element/batches.ts';
 const engine = 'session/commits/commit-session-engine.ts';
 const failures = 'session/commits/commit-failures.ts';
 const link = 'session/commits/commit-link.ts';
@@ -94,6 +94,20 @@ export const commitMutations: readonly Mutation[] = [
     file: log,
     from: 'this.#unsent.remove(message);',
     to: 'void message;',
+  },
+  {
+    name: 'result-dropped',
+    broken: "the client takes a result's checkpoint without the result",
+    file: engine,
+    from: 'this.#handler.onMessage(result, before);',
+    to: '',
+  },
+  {
+    name: 'completion-ignored',
+    broken: 'the client stays in a session that is complete',
+    file: link,
+    from: 'this.#owner.onComplete();',
+    to: '',
   },
   {
     name: 'log-without-message-limit',
@@ -347,44 +361,5 @@ export const commitMutations: readonly Mutation[] = [
     from: 'hasCurrentId && (current === seal || current.open(cookie, pool).ok)',
     to: 'hasCurrentId',
   },
-  {
-    name: 'batch-without-timer',
-    broken: 'a partial batch waits forever',
-    package: 'pool',
-    file: batches,
-    from: 'if (batch.length === 1) timer',
-    to: 'if (false) timer',
-  },
-  {
-    name: 'batch-too-long',
-    broken: 'a batch has one message more than maxMessages',
-    package: 'pool',
-    file: batches,
-    from: 'batch.length < maxMessages',
-    to: 'batch.length <= maxMessages',
-  },
-  {
-    name: 'empty-batch',
-    broken: 'the end of the messages yields an empty batch',
-    package: 'pool',
-    file: batches,
-    from: 'batch.length === 0 || this.#source.isCutOff()',
-    to: 'this.#source.isCutOff()',
-  },
-  {
-    name: 'partial-batch-dropped',
-    broken: 'only full batches are yielded',
-    package: 'pool',
-    file: batches,
-    from: 'if (message === undefined) break;',
-    to: 'if (message === undefined) { timer?.cancel(); return done; }',
-  },
-  {
-    name: 'batch-after-the-end',
-    broken: 'a batch is yielded although no commit would count',
-    package: 'pool',
-    file: batches,
-    from: 'batch.length === 0 || this.#source.isCutOff()',
-    to: 'batch.length === 0',
-  },
+  ...batchMutations,
 ];

@@ -1,4 +1,5 @@
 import type { CookieOrigin, DownReason, Message, StateRefusal } from '@rserpool/pool-engine';
+import type { SendOptions } from '../messages/application-message.ts';
 import type { SavedState } from '../messages/state-parts.ts';
 import type { StateBytes } from '../messages/state-text.ts';
 
@@ -6,7 +7,7 @@ import type { StateBytes } from '../messages/state-text.ts';
 export type ServedSessionEndReason =
   /** The client has closed the session gracefully, so all of its messages to this server have arrived. */
   | 'closed'
-  /** The server has closed, rejected or failed the session. Except after `fail`, the client may continue at another server. */
+  /** The server has closed, rejected, failed or completed the session. After the first two, the client may continue at another server. */
   | 'closed-by-server'
   /** One side has aborted the session. */
   | 'aborted'
@@ -30,10 +31,19 @@ export interface ServedSessionEvents {
   state: [state: StateBytes, origin: CookieOrigin | undefined];
   /** Without commits: the client's state cannot be trusted, so the session has been rejected. With commits, `serve` is not called then. */
   'state-refused': [reason: StateRefusal];
-  /** The element is shutting down: close the session, or finish soon. A long job should save a last checkpoint. */
+  /** The element is shutting down: call `close()` to move the session to another server now. Otherwise the drain does that later. */
   drain: [];
   /** The session is over at this element, and the loop has read its messages. The argument lists those that the user did not receive. */
   end: [reason: DownReason, undelivered: readonly Message[]];
+}
+
+/** Options of {@link ServedSession.send}. */
+export interface ServedSendOptions extends SendOptions {
+  /**
+   * With `commits`: a checkpoint that travels with the message. The client gets both or neither, so it reads each result of a job once.
+   * The rules of {@link ServedSession.saveState} apply. Default: none, so a failover can repeat or lose the message.
+   */
+  readonly state?: SavedState | undefined;
 }
 
 /** Options of {@link ServedSession.commit}. */

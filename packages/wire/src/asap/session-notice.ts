@@ -28,6 +28,8 @@ export interface SessionHello {
   readonly extendedStates?: true;
   /** With `commits`: the user accepts the notice Idle. */
   readonly idleNotices?: true;
+  /** With `commits`: the user accepts a checkpoint with a reply, and the notice Complete. */
+  readonly acceptsResults?: true;
 }
 
 /** The pool element names its pool and itself. */
@@ -45,6 +47,8 @@ export interface SessionWelcome {
   readonly idleNotices?: true;
   /** The element reads the user's terms. */
   readonly readsTerms?: true;
+  /** With `commits`: the element answers the notice Withdrawal. */
+  readonly readsWithdrawals?: true;
   /** For how long the element has been running without a stall of its event loop. */
   readonly steadyMs?: number;
 }
@@ -77,6 +81,8 @@ const extendedStatesFlag = 32;
 const idleNoticesFlag = 64;
 const readsTermsFlag = 128;
 const steadyTimeFlag = 256;
+const acceptsResultsFlag = 512;
+const readsWithdrawalsFlag = 1024;
 const maxSteadyMs = 0xffffffff;
 const readCountBytes = 12;
 
@@ -112,13 +118,15 @@ function greetingFlags(notice: SessionHello | SessionWelcome): number {
       shared |
       (notice.resumable === true ? resumableFlag : 0) |
       (notice.readsTerms === true ? readsTermsFlag : 0) |
+      (notice.readsWithdrawals === true ? readsWithdrawalsFlag : 0) |
       (notice.steadyMs === undefined ? 0 : steadyTimeFlag)
     );
   return (
     shared |
     (notice.wantsReceipts ? wantsReceiptsFlag : 0) |
     (notice.hasCookie === true ? hasCookieFlag : 0) |
-    (notice.acceptsEmptyCommits === true ? acceptsEmptyCommitsFlag : 0)
+    (notice.acceptsEmptyCommits === true ? acceptsEmptyCommitsFlag : 0) |
+    (notice.acceptsResults === true ? acceptsResultsFlag : 0)
   );
 }
 
@@ -138,6 +146,7 @@ function readNotice(code: number, reader: ByteReader): SessionNotice | undefined
         wantsReceipts: (flags & wantsReceiptsFlag) !== 0,
         ...((flags & hasCookieFlag) !== 0 && { hasCookie: true }),
         ...((flags & acceptsEmptyCommitsFlag) !== 0 && { acceptsEmptyCommits: true }),
+        ...((flags & acceptsResultsFlag) !== 0 && { acceptsResults: true }),
         ...readGreeting(flags, reader),
       };
     }
@@ -148,6 +157,7 @@ function readNotice(code: number, reader: ByteReader): SessionNotice | undefined
         type: 'welcome',
         ...((flags & resumableFlag) !== 0 && { resumable: true }),
         ...((flags & readsTermsFlag) !== 0 && { readsTerms: true }),
+        ...((flags & readsWithdrawalsFlag) !== 0 && { readsWithdrawals: true }),
         ...greeting,
         ...((flags & steadyTimeFlag) !== 0 && { steadyMs: readSteadyMs(greeting.poolHandle, reader) }),
       };

@@ -50,6 +50,17 @@ export interface SavedSession {
   readonly position: SessionPosition | undefined;
 }
 
+/** The session at one moment. */
+export interface SessionSnapshot extends SavedSession {
+  /** How many messages without a position this process has had committed. A resumed client cannot tell whether its state has them. */
+  readonly unpositionedCount: number;
+}
+
+export interface CommitSessionHandler extends Omit<SessionHandler, 'onMessage'> {
+  /** @param before the session without this message, and without the commit or checkpoint that it came with */
+  onMessage(message: Message, before: SessionSnapshot): void;
+}
+
 export interface CommitSessionOptions extends SessionEngineOptions {
   /** Continues a saved session. It opens only when a resumable server has accepted the cookie. */
   readonly saved?: SavedSession | undefined;
@@ -88,7 +99,7 @@ type Phase =
 export class CommitSessionEngine {
   readonly cookie: CookieStore;
   readonly #options: Required<CommitSessionOptions>;
-  readonly #handler: SessionHandler;
+  readonly #handler: CommitSessionHandler;
   readonly #search: ElementSearch;
   readonly #log: CommitLog;
   readonly #quarantine: SessionQuarantine;
@@ -107,6 +118,8 @@ export class CommitSessionEngine {
   #problem: string | undefined;
   /** Defined once a server has ended the session for good. */
   #failure: SessionFailure | undefined;
+  /** Whether a server has finished the session. */
+  #isComplete = false;
   /** How the session lost its server. Undefined once it has the next one. */
   #departure: LinkEnd | undefined;
   /** The last end of a link that has counted as a loss. */
@@ -123,7 +136,7 @@ export class CommitSessionEngine {
   readonly #counts = { failovers: 0, messagesSent: 0, bytesSent: 0, messagesReceived: 0, bytesReceived: 0 };
 
   /** @throws TransportError invalid-argument if the saved cookie is too large */
-  constructor(options: CommitSessionOptions, handler: SessionHandler) {
+  constructor(options: CommitSessionOptions, handler: CommitSessionHandler) {
     this.#options = Object.assign({ ...commitDefaults }, options); // V8 would make an empty target a slow dictionary
     this.#handler = handler;
     const { host, maxCookieBytes, silenceTimeoutMs, commitTimeoutMs, saved } = this.#options;
@@ -196,8 +209,9 @@ export class CommitSessionEngine {
   }
 
   /** Consistent at any moment, also in callbacks and after the end. Do not write into the cookie. */
-  get saved(): SavedSession {
-    return { cookie: this.cookie.acceptedCookie, position: this.#log.position };
+  get saved(): SessionSnapshot {
+    const { position, unpositionedCount } = this.#log;
+    return { cookie: this.cookie.acceptedCookie, position, unpositionedCount };
   }
 
   /** All uncommitted messages count as queued. */
@@ -244,8 +258,8 @@ export class CommitSessionEngine {
 
   /**
    * Sends a message, and reports its commit. After `close`, the request is ignored.
-   * @returns a function that withdraws the request, unless it is committed. If the server already has it, the session leaves that server
-   * when the messages before the request are committed. Leaving sooner would restart their work.
+   * @returns a function that withdraws the request, unless it is committed. If the server's application already has it, the session leaves that
+   * server when the messages before the request are committed. Leaving sooner would restart their work.
    * @throws TransportError for an invalid message
    */
   request(request: SessionRequest): Withdraw {
@@ -254,6 +268,8 @@ export class CommitSessionEngine {
     this.#advance();
     return (cause) => {
       if (!this.#log.withdraw(request)) return;
+      const messageNumber = this.#log.numberOf(request.message);
+      if (messageNumber !== undefined) this.#activeLink?.withdraw(messageNumber);
       this.#withdrawalEnd = cause === 'timeout' ? 'request-timeout' : 'requested';
       this.#advance();
       if (this.#isSenderWaiting) this.#options.host.setTimer(0, () => this.#notifyWritable());
@@ -322,15 +338,19 @@ export class CommitSessionEngine {
       acceptsEmptyCommits: true,
       extendedStates: true,
       idleNotices: true,
+      acceptsResults: true,
       ...(cookie !== undefined && { hasCookie: true as const }),
     } as const;
     const start = { hello, cookie, isResuming: this.#isResuming, isPoolKnown: this.#isPoolKnown };
     const link: CommitLink = new CommitLink(connection, start, this.#options, {
+      hasUncommitted: () => this.#log.length > 0,
       onWelcome: () => this.#losses.onVisit(connection.element, cookie !== undefined),
       onIdle: () => this.#losses.onIdle(),
       onAgreed: () => this.#onAgreed(link),
       onCommit: (commit) => this.#onCommit(link, commit),
-      onRefusal: (refusal) => this.#onRefusal(link, refusal),
+      onRefusal: (refusal, wasAskedFor) => this.#onRefusal(link, refusal, wasAskedFor),
+      onWithdrawalFailed: () => this.#advance(),
+      onComplete: () => this.#onComplete(link),
       onHold: () => this.#excuseServer(),
       onMessage: (message) => this.#onMessage(message),
       onFailure: (failure) => this.#onFailure(failure),
@@ -366,18 +386,21 @@ export class CommitSessionEngine {
     }
   }
 
-  #onCommit(link: CommitLink, { count, cookie, reply, isCheckpoint }: Commit): void {
+  #onCommit(link: CommitLink, commit: Commit): void {
+    const { count, cookie, reply, isCheckpoint } = commit;
     this.cookie.onAccepted();
     this.#refusals.clear();
-    if (count === 0 && reply === undefined) {
-      if (isCheckpoint) this.#onCheckpoint(link, cookie);
-      else this.#onEmptyCommit(link, cookie);
-      return;
-    }
+    if (count === 0 && isCheckpoint) this.#onCheckpoint(link, cookie, reply);
+    else if (count === 0 && reply === undefined) this.#onEmptyCommit(link, cookie);
+    else this.#onMessagesCommitted(link, commit);
+  }
+
+  #onMessagesCommitted(link: CommitLink, { count, cookie, reply }: Commit): void {
     if (count > this.#log.countBeforeWithdrawn) {
       link.leave(this.#withdrawalEnd);
       return;
     }
+    const before = this.saved;
     const isCountValid = count > 0 && count <= this.#log.sentCount;
     if (!isCountValid || (cookie !== undefined && !this.cookie.store(cookie))) {
       link.leave('misbehaved');
@@ -396,20 +419,25 @@ export class CommitSessionEngine {
     for (const request of requests) request?.onReply(emptyReply());
     if (reply !== undefined) this.#countReceived(reply);
     if (lastRequest !== undefined) lastRequest.onReply(reply ?? emptyReply());
-    else if (reply !== undefined) this.#handler.onMessage(reply);
+    else if (reply !== undefined) this.#handler.onMessage(reply, before);
     if (cookie !== undefined) this.#handler.onCookie(cookie.length);
     this.#notifyWritable();
     this.#advance();
   }
 
   /** A newer state with the same messages. It shows that the server works, but does not excuse it from committing the others. */
-  #onCheckpoint(link: CommitLink, cookie: Uint8Array | undefined): void {
+  #onCheckpoint(link: CommitLink, cookie: Uint8Array | undefined, result: Message | undefined): void {
+    const before = this.saved;
     if (cookie === undefined || !this.cookie.store(cookie)) {
       link.leave('misbehaved');
       return;
     }
     this.#noteSignOfLife();
     this.#losses.onCheckpoint();
+    if (result !== undefined) {
+      this.#countReceived(result);
+      this.#handler.onMessage(result, before);
+    }
     this.#handler.onCookie(cookie.length);
   }
 
@@ -419,12 +447,12 @@ export class CommitSessionEngine {
     if (!isValid) link.leave('misbehaved');
   }
 
-  #onRefusal(link: CommitLink, refusal: RequestRefusal): void {
+  #onRefusal(link: CommitLink, refusal: RequestRefusal, wasAskedFor: boolean): void {
     if (!this.#log.refuse(refusal)) {
       link.leave('misbehaved');
       return;
     }
-    this.#excuseServer();
+    if (!wasAskedFor) this.#excuseServer();
     this.#notifyWritable();
     this.#advance();
   }
@@ -441,7 +469,7 @@ export class CommitSessionEngine {
     this.#countReceived(message);
     this.#losses.onMessage();
     const { parts } = this.cookie;
-    this.#handler.onMessage(message);
+    this.#handler.onMessage(message, this.saved);
     if (this.cookie.parts !== parts) this.#losses.onProgress(); // the application has derived a state
   }
 
@@ -454,6 +482,13 @@ export class CommitSessionEngine {
   #onFailure(failure: SessionFailure): void {
     this.#failure = failure;
     this.#beginEnd('session-failed');
+  }
+
+  /** The messages that are left in the log have crossed the notice, and are reported as undelivered. */
+  #onComplete(link: CommitLink): void {
+    if (this.#isOver) return;
+    this.#isComplete = true;
+    this.#completeClose(link);
   }
 
   #countReceived({ data }: Message): void {
@@ -567,7 +602,7 @@ export class CommitSessionEngine {
 
   /** Sends what the server can take, and moves a close forward. */
   #advance(): void {
-    if (this.#log.countBeforeWithdrawn === 0) this.#activeLink?.leave(this.#withdrawalEnd);
+    if (this.#log.countBeforeWithdrawn === 0) this.#leaveWithdrawnRequest();
     const link = this.#activeLink;
     for (let message; link?.canSend === true && (message = this.#log.takeUnsent()) !== undefined;) {
       link.send(message, this.#log.termsOf(message) ?? this.#sendTerms);
@@ -579,6 +614,13 @@ export class CommitSessionEngine {
       else if (this.#log.sentCount === this.#log.length) link?.endMessages();
     }
     this.#updateTimers();
+  }
+
+  /** The oldest message is a withdrawn request. Unless its server may still drop it, only a failover keeps it out of the state. */
+  #leaveWithdrawnRequest(): void {
+    const link = this.#activeLink;
+    if (link?.withdrawals.isPending(this.#log.numberOf(this.#log.oldest)) === false)
+      link.leave(this.#withdrawalEnd);
   }
 
   #notifyWritable(): void {
@@ -595,7 +637,8 @@ export class CommitSessionEngine {
     if (hasServer && isAnswerDue && !this.#isPaused) this.#silenceWatchdog.start();
     else this.#silenceWatchdog.stop();
 
-    const isWithdrawing = this.#log.countBeforeWithdrawn !== Infinity;
+    const isStalled = this.#activeLink?.withdrawals.isStalled === true && this.#log.length > 0;
+    const isWithdrawing = isStalled || this.#log.countBeforeWithdrawn !== Infinity;
     if (hasServer && (isClosing || isWithdrawing || this.#isSenderWaiting)) this.#commitWatchdog.start();
     else this.#commitWatchdog.stop();
 
@@ -640,7 +683,8 @@ export class CommitSessionEngine {
     this.#search.end();
     this.#closeWatchdog?.stop();
     const failure = this.#failure;
-    this.#handler.onClosed({ code, undelivered: this.#log.takeUndelivered(), ...(failure && { failure }) });
+    const how = { ...(failure && { failure }), ...(this.#isComplete && { isComplete: true as const }) };
+    this.#handler.onClosed({ code, undelivered: this.#log.takeUndelivered(), ...how });
   }
 }
 

@@ -42,6 +42,8 @@ export interface ServedCommitHandler extends Pick<
   onResealFailed?(thrown: unknown): void;
   /** The terms of the following messages. */
   onTerms?(terms: SessionTerms): void;
+  /** The client takes a request back. @returns whether it was dropped, which the application's reading it prevents */
+  onWithdrawal?(messageNumber: number): boolean;
   /** The client is closing, and all its messages have arrived. It waits for their commits. */
   onMessagesEnded(): void;
   /** The client has all that was sent before `beginClose`. */
@@ -91,7 +93,10 @@ export class ServedCommitSession implements AssociationHandler {
   #clientCookie: Uint8Array | undefined;
   /** The latest checkpoint, while the connection is congested. It is sent before whatever follows it. */
   #heldCheckpoint: Uint8Array | undefined;
+  /** The client's messages, less its withdrawals. Each message may be withdrawn, however many control messages that makes. */
+  #withdrawableCount = 0;
   #hasGreeted = false;
+  #acceptsResults = false;
   #isCongested = false;
 
   constructor(association: Association, options: ServedSessionOptions, handler: ServedCommitHandler) {
@@ -121,6 +126,7 @@ export class ServedCommitSession implements AssociationHandler {
       commits: true,
       extendedStates: true,
       ...(handler.isIdle !== undefined && { idleNotices: true }),
+      ...(handler.onWithdrawal !== undefined && { readsWithdrawals: true }),
       ...(resumable === true && { resumable }),
       ...(options.readsTerms === true && { readsTerms: true }),
       ...(options.steadyClock && { steadyMs: options.steadyClock.steadyMs() }),
@@ -140,6 +146,11 @@ export class ServedCommitSession implements AssociationHandler {
   /** Whether the sender should wait for `onWritable`. */
   get isCongested(): boolean {
     return this.#isCongested;
+  }
+
+  /** False for a client of 1.0.0. */
+  get acceptsResults(): boolean {
+    return this.#acceptsResults;
   }
 
   /** Sends a message that belongs to no commit. @throws TransportError for an invalid message */
@@ -180,9 +191,11 @@ export class ServedCommitSession implements AssociationHandler {
   /**
    * Gives the client a newer state, without committing a message. The state must include only committed messages. While the connection is
    * congested, a checkpoint replaces the previous one, so a caller that never waits cannot fill the memory.
+   * @param result arrives together with the state or not at all, and is never replaced. It needs {@link acceptsResults}.
    * @throws TransportError before the session has begun, and if the seal does not support the state
    */
-  checkpoint(state: Uint8Array | StateParts): SendCookieResult {
+  checkpoint(state: Uint8Array | StateParts, result?: Message): SendCookieResult {
+    if (result !== undefined) checkCommitMessage(result, sessionDefaults.maxMessageBytes);
     if (this.#state === 'greeting' || this.#state === 'restoring')
       throw new TransportError(
         'invalid-argument',
@@ -193,7 +206,7 @@ export class ServedCommitSession implements AssociationHandler {
     if (this.hasEnded) return 'ended';
     this.#keepCookie(cookie);
     this.#heldCheckpoint = cookie;
-    if (!this.#isCongested) this.#releaseCheckpoint();
+    if (result !== undefined || !this.#isCongested) this.#releaseCheckpoint(result);
     return 'sent';
   }
 
@@ -234,6 +247,18 @@ export class ServedCommitSession implements AssociationHandler {
     this.#end('closed', receipt('closed'));
   }
 
+  /**
+   * Tells the client that the session is complete. It needs {@link acceptsResults}. The client closes the connection, since it may take
+   * any time to read the results before this notice.
+   */
+  complete(): void {
+    if (this.hasEnded) return;
+    this.#localEnd = 'closed';
+    this.#stopReceiving('ending');
+    this.#releaseCheckpoint();
+    this.#control.send(commitNoticeMessage({ type: 'complete' }));
+  }
+
   /** As `close`, but the client counts it as a failure. */
   fail(): void {
     this.#end('failed', receipt('failed'));
@@ -267,6 +292,7 @@ export class ServedCommitSession implements AssociationHandler {
     else if (this.#state === 'restoring') this.abort();
     else {
       this.#control.onApplicationMessage();
+      this.#withdrawableCount++;
       if (this.#state !== 'open') return;
       this.#idleWatchdog.stop();
       this.#handler.onMessage(message);
@@ -306,7 +332,8 @@ export class ServedCommitSession implements AssociationHandler {
     } else if (this.#state === 'restoring') {
       if (message.type === 'cookie-echo') this.#restore(message.cookie);
       else this.abort();
-    } else if (this.#state === 'half-closed') {
+    } else if (notice?.type === 'withdrawal') this.#onWithdrawal(notice.messageNumber);
+    else if (this.#state === 'half-closed') {
       if (notice?.type === 'closing-ack') this.#handler.onCloseAcknowledged();
     } else if (notice?.type === 'end-of-messages') {
       this.#stopReceiving('half-closed');
@@ -315,12 +342,24 @@ export class ServedCommitSession implements AssociationHandler {
     else this.#control.ignore(message);
   }
 
+  #onWithdrawal(messageNumber: number): void {
+    if (this.#withdrawableCount > 0) {
+      this.#withdrawableCount--;
+      this.#control.refund();
+    }
+    if (this.#handler.onWithdrawal?.(messageNumber) === true) {
+      this.notify({ type: 'refusal', reason: 'too-late', messageNumber });
+      this.checkIdle();
+    } else this.#control.send(commitNoticeMessage({ type: 'withdrawal', messageNumber }));
+  }
+
   #greet(): void {
     if (!this.#hasGreeted) this.#control.send(noticeMessage(this.#welcome));
     this.#hasGreeted = true;
   }
 
   #onHello(hello: SessionHello): void {
+    this.#acceptsResults = hello.acceptsResults === true;
     if (hello.idleNotices === true)
       this.#idleNotices = new IdleNotices(this.#options.host, {
         isIdle: () => this.#state === 'open' && this.#handler.isIdle?.() === true,
@@ -394,7 +433,7 @@ export class ServedCommitSession implements AssociationHandler {
     return this.#cookies.parts(state, false);
   }
 
-  #releaseCheckpoint(): void {
+  #releaseCheckpoint(result?: Message): void {
     const cookie = this.#heldCheckpoint;
     if (cookie === undefined) return;
     this.#heldCheckpoint = undefined;
@@ -402,11 +441,12 @@ export class ServedCommitSession implements AssociationHandler {
       type: 'commit',
       count: 0,
       hasCookie: true,
-      hasReply: false,
+      hasReply: result !== undefined,
       isCheckpoint: true,
     } as const;
     this.#control.send(commitNoticeMessage(notice));
     this.#control.send({ type: 'cookie', cookie });
+    if (result !== undefined) this.#transmit(result);
   }
 
   #keepCookie(cookie: Uint8Array): void {
