@@ -10,6 +10,11 @@ it.each<[CommitNotice, number, string]>([
     0x8054,
     '0000000500000000',
   ],
+  [
+    { type: 'commit', count: 0, hasCookie: true, hasReply: true, isCheckpoint: true, isUnchanged: true },
+    0x8054,
+    '0000000f00000000',
+  ],
   [{ type: 'end-of-messages' }, 0x8055, ''],
   [{ type: 'idle' }, 0x8057, ''],
   [{ type: 'complete' }, 0x805b, ''],

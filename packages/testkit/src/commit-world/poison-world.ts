@@ -34,6 +34,14 @@ export const poisons = {
   'a job, before the commit of its request has left': job({ kind: 'crash', at: 20 }, { stepMs: 5 }),
   'a job, before its first checkpoint': job({ kind: 'crash', at: 20 }),
   'a job, at a later step': job({ kind: 'crash', at: 5 }, { stepMs: 200 }),
+  'a job, after a checkpoint of the state that it has restored': [
+    {
+      state: {
+        restores: { count: 0, increment: 0 },
+        job: { stepsLeft: 1, stepMs: 1_500, failure: { kind: 'crash', at: 1 } },
+      },
+    },
+  ],
   'a job beside a waiting loop': job({ kind: 'crash', at: 5 }, { isBackground: true }),
   'a state, when it is restored': [{ state: { crashesRestore: true } }],
 } as const satisfies Record<string, readonly Order[]>;

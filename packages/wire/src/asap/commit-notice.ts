@@ -9,7 +9,9 @@ export interface SessionCommit {
   readonly hasCookie: boolean;
   readonly hasReply: boolean;
   /** It covers no message, and its cookie has a newer state. Its reply, if it has one, is a result of a job. */
-  readonly isCheckpoint?: true;
+  readonly isCheckpoint?: true | undefined;
+  /** The checkpoint has the state that the server has restored, so the session has not advanced. */
+  readonly isUnchanged?: true | undefined;
 }
 
 /** The pool user has sent its last message, and waits for the remaining commits. */
@@ -47,6 +49,7 @@ const causeCodes = {
 const hasCookieFlag = 1;
 const hasReplyFlag = 2;
 const checkpointFlag = 4;
+const unchangedFlag = 8;
 /** Of a Commit and of a Withdrawal. */
 const contentBytes = 8;
 
@@ -54,7 +57,8 @@ export function causeOfCommitNotice(notice: CommitNotice): ErrorCause {
   const writer = new ByteWriter(contentBytes);
   if (notice.type === 'commit') {
     const parts = (notice.hasCookie ? hasCookieFlag : 0) | (notice.hasReply ? hasReplyFlag : 0);
-    writer.u32(parts | (notice.isCheckpoint === true ? checkpointFlag : 0));
+    const kind = (notice.isCheckpoint ? checkpointFlag : 0) | (notice.isUnchanged ? unchangedFlag : 0);
+    writer.u32(parts | kind);
     writer.u32(notice.count);
   } else if (notice.type === 'withdrawal') writer.u64(BigInt(notice.messageNumber));
   return { code: causeCodes[notice.type], data: writer.finish() };
@@ -76,5 +80,6 @@ export function commitNoticeOfCause({ code, data }: ErrorCause): CommitNotice | 
     hasCookie: (flags & hasCookieFlag) !== 0,
     hasReply: (flags & hasReplyFlag) !== 0,
     ...((flags & checkpointFlag) !== 0 && { isCheckpoint: true }),
+    ...((flags & unchangedFlag) !== 0 && { isUnchanged: true }),
   };
 }

@@ -34,11 +34,9 @@ import { HostWatch } from './host-watch.ts';
 import { Withdrawals } from './withdrawals.ts';
 
 /** A commit of which all parts have arrived. */
-export interface Commit {
-  readonly count: number;
+export interface Commit extends Pick<SessionCommit, 'count' | 'isCheckpoint' | 'isUnchanged'> {
   readonly cookie: Uint8Array | undefined;
   readonly reply: Message | undefined;
-  readonly isCheckpoint: boolean;
 }
 
 /** Why a link has ended. */
@@ -380,7 +378,8 @@ export class CommitLink implements AssociationHandler {
         return;
       }
     }
-    this.#owner.onCommit({ count: notice.count, cookie, reply, isCheckpoint: notice.isCheckpoint === true });
+    const { count, isCheckpoint, isUnchanged } = notice;
+    this.#owner.onCommit({ count, cookie, reply, isCheckpoint, isUnchanged });
     // The owner has left unless the commit was empty, since no message was sent yet.
     if (this.#state.name === 'resuming') this.#agree();
   }

@@ -102,8 +102,8 @@ export class CommitLosses {
     this.#quarantine.onAnswered();
   }
 
+  /** It shows that a job runs, even if the state is the same. */
   onCheckpoint(): void {
-    this.onProgress();
     const visit = this.#visit;
     if (visit?.activity === 'new') visit.activity = 'busy';
     else if (visit?.activity !== 'busy') this.#backgroundJobAtMs = this.#host.nowMs();
@@ -117,10 +117,15 @@ export class CommitLosses {
     if (!this.#mayBeReplay(visit)) this.#quarantine.onProgress('state');
   }
 
+  /** With an uncommitted message at the server, that message is the work, and output says nothing of it. */
+  onResult(): void {
+    if (this.#log.sentCount === 0) this.#quarantine.onProgress('output');
+  }
+
   /** A message that belongs to no commit. */
   onMessage(): void {
     this.#hasReceived = true;
-    if (this.#log.sentCount === 0) this.#quarantine.onProgress('output');
+    this.onResult();
     const visit = this.#visit;
     if (visit?.activity === 'new') visit.activity = 'busy';
     else if (visit?.activity === 'idle' && this.#log.sentCount === 0) visit.activity = 'sending';

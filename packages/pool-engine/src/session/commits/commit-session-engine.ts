@@ -390,7 +390,7 @@ export class CommitSessionEngine {
     const { count, cookie, reply, isCheckpoint } = commit;
     this.cookie.onAccepted();
     this.#refusals.clear();
-    if (count === 0 && isCheckpoint) this.#onCheckpoint(link, cookie, reply);
+    if (count === 0 && isCheckpoint) this.#onCheckpoint(link, commit);
     else if (count === 0 && reply === undefined) this.#onEmptyCommit(link, cookie);
     else this.#onMessagesCommitted(link, commit);
   }
@@ -426,7 +426,7 @@ export class CommitSessionEngine {
   }
 
   /** A newer state with the same messages. It shows that the server works, but does not excuse it from committing the others. */
-  #onCheckpoint(link: CommitLink, cookie: Uint8Array | undefined, result: Message | undefined): void {
+  #onCheckpoint(link: CommitLink, { cookie, reply: result, isUnchanged }: Commit): void {
     const before = this.saved;
     if (cookie === undefined || !this.cookie.store(cookie)) {
       link.leave('misbehaved');
@@ -434,7 +434,9 @@ export class CommitSessionEngine {
     }
     this.#noteSignOfLife();
     this.#losses.onCheckpoint();
+    if (isUnchanged !== true) this.#losses.onProgress();
     if (result !== undefined) {
+      this.#losses.onResult();
       this.#countReceived(result);
       this.#handler.onMessage(result, before);
     }

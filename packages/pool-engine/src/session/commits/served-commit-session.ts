@@ -20,6 +20,7 @@ import type { CookieSeal, StateParts } from '../cookies/cookie-seal.ts';
 import { logRefusedCookie, openEchoedCookie } from '../cookies/echoed-cookie.ts';
 import { IssuedCookies, randomSessionId } from '../cookies/issued-cookies.ts';
 import { resealedCookie } from '../cookies/resealed-cookie.ts';
+import { concatenate, sameBytes } from '../cookies/sealed-cookie-format.ts';
 import type { ServedSessionHandler } from '../served-session-handler.ts';
 import { servedSessionDefaults } from '../served-session-options.ts';
 import type { ServedSessionOptions, ServedSessionSettings } from '../served-session-options.ts';
@@ -93,6 +94,8 @@ export class ServedCommitSession implements AssociationHandler {
   #clientCookie: Uint8Array | undefined;
   /** The latest checkpoint, while the connection is congested. It is sent before whatever follows it. */
   #heldCheckpoint: Uint8Array | undefined;
+  /** A copy of the state that the session came with, until the application has saved another. */
+  #restoredState: Uint8Array | undefined;
   /** The client's messages, less its withdrawals. Each message may be withdrawn, however many control messages that makes. */
   #withdrawableCount = 0;
   #hasGreeted = false;
@@ -405,6 +408,7 @@ export class ServedCommitSession implements AssociationHandler {
       return;
     }
     this.#cookies.continueAfter(opened.origin);
+    this.#restoredState = bytesOf(opened.parts ?? opened.state);
     this.#answerCookie(cookie);
     this.#handler.onState(opened.state, opened.origin, undefined, opened.parts);
   }
@@ -428,6 +432,8 @@ export class ServedCommitSession implements AssociationHandler {
 
   /** @returns undefined if the state is too large */
   #sealed(state: Uint8Array | StateParts): Uint8Array | undefined {
+    if (this.#restoredState !== undefined && !sameBytes(this.#restoredState, bytesOf(state)))
+      this.#restoredState = undefined;
     if (ArrayBuffer.isView(state)) return this.#cookies.whole(state);
     // Each cookie is whole, so that it can be sealed again with another key.
     return this.#cookies.parts(state, false);
@@ -443,6 +449,7 @@ export class ServedCommitSession implements AssociationHandler {
       hasCookie: true,
       hasReply: result !== undefined,
       isCheckpoint: true,
+      isUnchanged: this.#restoredState === undefined ? undefined : true,
     } as const;
     this.#control.send(commitNoticeMessage(notice));
     this.#control.send({ type: 'cookie', cookie });
@@ -486,6 +493,12 @@ export class ServedCommitSession implements AssociationHandler {
     this.#isCongested ||= !hasRoom;
     return hasRoom;
   }
+}
+
+function bytesOf(state: Uint8Array | StateParts): Uint8Array {
+  return ArrayBuffer.isView(state)
+    ? concatenate(state)
+    : concatenate(state.private, state.immutable, state.public);
 }
 
 function receipt(status: 'closing' | 'closed' | 'failed'): AsapError {
