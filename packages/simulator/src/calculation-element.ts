@@ -1,5 +1,5 @@
-import { PoolElementEngine, ServedSession, plainCookies } from '@rserpool/pool-engine';
-import type { ChannelHandler, Message } from '@rserpool/pool-engine';
+import { PoolElementEngine } from '@rserpool/pool-engine';
+import type { ChannelHandler } from '@rserpool/pool-engine';
 import { SharedProcessor } from '@rserpool/services/calcapp';
 import type { JobElement } from '@rserpool/services/calcapp';
 import type { RandomStream, VirtualHost } from '@rserpool/virtual-network';
@@ -10,7 +10,7 @@ import { calculationPool } from './job-message.ts';
 import { JobSession } from './job-session.ts';
 import { Machine, SilentHost } from './network.ts';
 import type { Connection } from './network.ts';
-import { headStartsMs } from './scenario.ts';
+import { headStartsMs, sendsCookies, sendsKeepAlives } from './scenario.ts';
 import type { Simulation } from './simulation.ts';
 
 /** A place in the pool. When its process fails or shuts down, a new one with another port and identifier takes over at once. */
@@ -58,11 +58,11 @@ export class CalculationElement {
 
 /** A pool element with the calculation service, from its start to its end. */
 class ElementProcess implements JobElement {
+  readonly host: VirtualHost;
   readonly processor: SharedProcessor;
   readonly calculationsPerCookie: number;
   readonly #element: CalculationElement;
   readonly #machine: Machine;
-  readonly #host: VirtualHost;
   readonly #engine: PoolElementEngine;
   readonly #sessions = new Set<JobSession>();
   readonly #stopListening: () => void;
@@ -77,11 +77,11 @@ class ElementProcess implements JobElement {
     const { address, policy } = element;
     this.#element = element;
     this.#machine = new Machine(address, element.lan);
-    this.#host = new SilentHost(clock, `element ${address} ${start}`, this.#machine);
+    this.host = new SilentHost(clock, `element ${address} ${start}`, this.#machine);
     this.#accountedAtMs = clock.nowMs;
-    this.calculationsPerCookie = scenario.mode === 'exact' ? scenario.calculationsPerCookie : Infinity;
+    this.calculationsPerCookie = sendsCookies(scenario) ? scenario.calculationsPerCookie : Infinity;
     this.processor = new SharedProcessor(
-      this.#host,
+      this.host,
       element.speed * scenario.calculationsPerSecond,
       (jobs) => {
         if (policy.hasLoad && !this.#hasEnded) this.#engine.updatePolicy(policy.at(jobs));
@@ -91,7 +91,7 @@ class ElementProcess implements JobElement {
     const transport: MessageTransport = { protocol: 'sctp', port, use: 'data-control', addresses: [address] };
     this.#stopListening = sessions.listen(transport, {
       machine: this.#machine,
-      accept: (connection) => this.#accept(connection),
+      accept: (connection) => new JobSession(element.simulation, this, connection, this.#sessions).engine,
     });
     this.#engine = this.#createEngine(transport);
     this.#engine.start();
@@ -125,7 +125,7 @@ class ElementProcess implements JobElement {
       for (const session of this.#sessions) session.handOver();
       this.#engine.stop();
     } else {
-      if (this.#element.simulation.scenario.mode === 'fast') this.#computeSilence();
+      if (!sendsKeepAlives(this.#element.simulation.scenario)) this.#computeSilence();
       this.#die();
     }
   }
@@ -136,7 +136,7 @@ class ElementProcess implements JobElement {
     const asapTransport: MessageTransport = { ...userTransport, use: 'data' };
     const mayBeTakenOver = scenario.registrarMeanUptimeMs < Infinity;
     const engine = new PoolElementEngine(
-      Object.assign(this.#host, {
+      Object.assign(this.host, {
         connectRegistrar: (remote: MessageTransport, handler: ChannelHandler<AsapMessage>) =>
           (this.#toRegistrar = asap.connect(this.#machine, remote, handler)),
       }),
@@ -167,30 +167,16 @@ class ElementProcess implements JobElement {
     if (scenario.meanUptimeMs === Infinity) return;
     // Failures before the users start would only cost time.
     const uptimeMs = Math.max(0, headStartsMs - clock.nowMs) + random.nextExponential(scenario.meanUptimeMs);
-    this.#host.setTimer(uptimeMs, () => this.end(random.nextBetween(0, 1) < scenario.cleanShutdowns));
+    this.host.setTimer(uptimeMs, () => this.end(random.nextBetween(0, 1) < scenario.cleanShutdowns));
   }
 
-  #accept(connection: Connection<Message>): ServedSession {
-    const options = {
-      host: this.#host,
-      poolHandle: calculationPool,
-      seal: plainCookies,
-      maxControlMessagesPerSecond: Infinity,
-    };
-    return new ServedSession(
-      connection,
-      options,
-      (session) => new JobSession(this.#element.simulation, this, session, connection, this.#sessions),
-    );
-  }
-
-  /** In fast mode: computes what messages would tell users and registrar. */
+  /** Computes what keep-alives would tell users and registrar. */
   #computeSilence(): void {
     const { scenario, computesElementKeepAlives } = this.#element.simulation;
     for (const session of this.#sessions) session.vanish();
     if (!computesElementKeepAlives || this.#toRegistrar === undefined) return;
     // The registrar heard of the element half a round trip before the element knew it.
-    const sinceMs = (this.#registeredAtMs ?? this.#host.nowMs()) - this.#toRegistrar.delayMs;
+    const sinceMs = (this.#registeredAtMs ?? this.host.nowMs()) - this.#toRegistrar.delayMs;
     this.#toRegistrar.missKeepAlives(
       sinceMs,
       scenario.elementKeepAliveMs,

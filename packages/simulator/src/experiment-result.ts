@@ -72,10 +72,13 @@ function judge(margins: (reading: Reading) => Margins, readings: Readings): Verd
 }
 
 /** Why a point has no numbers, or not those of a steady state. */
-export type Doubt = 'failed' | 'no request completed' | 'few requests' | 'not steady' | 'overloaded';
+export type Doubt =
+  'failed' | 'requests gave up' | 'no request completed' | 'few requests' | 'not steady' | 'overloaded';
 
 export const doubtTexts: Readonly<Record<Doubt, string>> = {
   failed: 'a run has not come to its end, so the point has no numbers',
+  'requests gave up':
+    "speeds and times are only those of the other requests; the measure 'failed' has the share",
   'no request completed': 'a run has no result: raise measuredMs, or timeouts that are below the round trip',
   'few requests': 'runs complete fewer than 100 requests: raise measuredMs',
   'not steady': 'queues grow or drain, so speeds and times depend on the length of the run',
@@ -89,6 +92,7 @@ export function doubtOf({ runs, scenario, failure }: PointResult): Doubt | undef
   const growth = Math.abs(meanOf(runs.map(({ queueGrowth = 0 }) => queueGrowth)));
   const { targetUtilization, events, workload } = scenarioOf(scenario);
   if (workload !== undefined) return runs.some((run) => run.offeredLoad >= 1) ? 'overloaded' : undefined;
+  if (runs.some(({ failedRequests = 0 }) => failedRequests > 0)) return 'requests gave up';
   const isOverloaded = targetUtilization >= 1 && events.length === 0;
   if (isOverloaded || growth > Math.max(30, 0.02 * requests)) return 'not steady';
   return requests < 100 ? 'few requests' : undefined;

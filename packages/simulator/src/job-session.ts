@@ -1,15 +1,20 @@
-import type { Message, ServedSession, ServedSessionHandler } from '@rserpool/pool-engine';
-import { ServedJob } from '@rserpool/services/calcapp';
+import { ServedSession, plainCookies } from '@rserpool/pool-engine';
+import type { Host, Message, ServedSessionHandler } from '@rserpool/pool-engine';
+import { ServedCommitSession } from '@rserpool/pool-engine/internal';
+import { ServedJob, jobCookie } from '@rserpool/services/calcapp';
 import type { Job, JobElement, JobMessageType, UserLink } from '@rserpool/services/calcapp';
-import { JobMessage } from './job-message.ts';
+import { JobMessage, calculationPool } from './job-message.ts';
 import type { Connection } from './network.ts';
+import { sendsCookies } from './scenario.ts';
 import type { Simulation } from './simulation.ts';
+
+const ignore = (): void => undefined;
 
 /** Connects the element's side of the calculation service to a session, and counts the work that is saved. */
 export class JobSession implements ServedSessionHandler, UserLink {
+  readonly engine: ServedSession | ServedCommitSession;
   readonly #simulation: Simulation;
   readonly #job: ServedJob;
-  readonly #session: ServedSession;
   readonly #connection: Connection<Message>;
   readonly #working: Set<JobSession>;
   #beganAtMs = 0;
@@ -18,17 +23,32 @@ export class JobSession implements ServedSessionHandler, UserLink {
   /** @param working has this session while its job runs */
   constructor(
     simulation: Simulation,
-    element: JobElement,
-    session: ServedSession,
+    element: JobElement & { readonly host: Host },
     connection: Connection<Message>,
     working: Set<JobSession>,
   ) {
     this.#simulation = simulation;
     this.#job = new ServedJob(element, this);
-    this.#session = session;
     this.#connection = connection;
     this.#working = working;
+    const options = {
+      host: element.host,
+      poolHandle: calculationPool,
+      seal: plainCookies,
+      maxControlMessagesPerSecond: Infinity,
+    };
+    this.engine =
+      simulation.scenario.session === 'commits'
+        ? new ServedCommitSession(connection, options, this)
+        : new ServedSession(connection, options, () => this);
   }
+
+  // Nothing waits for these events.
+  readonly onNewSession = ignore;
+  readonly onSealFailed = ignore;
+  readonly onWritable = ignore;
+  readonly onMessagesEnded = ignore;
+  readonly onCloseAcknowledged = ignore;
 
   onState(cookie: Uint8Array): void {
     if (!this.#connection.isDown) this.#job.onState(cookie);
@@ -40,11 +60,10 @@ export class JobSession implements ServedSessionHandler, UserLink {
 
   onMessage(message: Message): void {
     const { type, job } = JobMessage.of(message);
-    if (!this.#connection.isDown) this.#job.onMessage(type, job);
-  }
-
-  onWritable(): void {
-    // Nothing waits to be sent.
+    if (this.#connection.isDown) return;
+    this.#job.onMessage(type, job);
+    // With commits, the request is the user's only message.
+    if (this.engine instanceof ServedCommitSession) this.engine.commit(1, { state: jobCookie(job, 0) });
   }
 
   onDown(): void {
@@ -60,23 +79,24 @@ export class JobSession implements ServedSessionHandler, UserLink {
       this.#working.delete(this);
       this.#countSaved(this.#job.doneHere);
     }
-    this.#session.send(new JobMessage(type, job));
+    this.engine.send(new JobMessage(type, job));
   }
 
   saveState(cookie: Uint8Array): void {
-    if (this.#simulation.scenario.mode === 'exact') this.#countSaved(this.#job.doneHere);
-    this.#session.sendCookie(cookie);
+    if (sendsCookies(this.#simulation.scenario)) this.#countSaved(this.#job.doneHere);
+    if (this.engine instanceof ServedCommitSession) this.engine.checkpoint(cookie);
+    else this.engine.sendCookie(cookie);
   }
 
   reject(): void {
-    this.#session.reject();
+    this.engine.reject();
   }
 
-  /** In fast mode: counts what cookies would have covered. */
+  /** Where cookies are not sent: counts what they would have covered. */
   account(): void {
-    const { mode, calculationsPerCookie } = this.#simulation.scenario;
+    const { scenario } = this.#simulation;
     const { doneHere } = this.#job;
-    if (mode === 'fast') this.#countSaved(doneHere - (doneHere % calculationsPerCookie));
+    if (!sendsCookies(scenario)) this.#countSaved(doneHere - (doneHere % scenario.calculationsPerCookie));
   }
 
   /** The element leaves: its user goes on elsewhere from here. */
@@ -84,15 +104,15 @@ export class JobSession implements ServedSessionHandler, UserLink {
     this.#countSaved(this.#job.doneHere);
     this.#job.save();
     this.#job.stop();
-    this.#session.close();
+    this.engine.close();
   }
 
-  /** The element vanishes, in fast mode, after {@link account}: the user gets the last cookie, and misses a keep-alive. */
+  /** The element vanishes, after {@link account}: the user has the last cookie, and misses a keep-alive. */
   vanish(): void {
-    const { sessionKeepAliveMs, sessionKeepAliveTimeoutMs } = this.#simulation.scenario;
-    if (this.#savedCalculations > 0) this.#job.save(this.#savedCalculations);
+    const { scenario } = this.#simulation;
+    if (!sendsCookies(scenario) && this.#savedCalculations > 0) this.#job.save(this.#savedCalculations);
     const sinceMs = this.#beganAtMs + this.#connection.delayMs; // when the user heard that the request is accepted
-    this.#connection.missKeepAlives(sinceMs, sessionKeepAliveMs, sessionKeepAliveTimeoutMs);
+    this.#connection.missKeepAlives(sinceMs, scenario.sessionKeepAliveMs, scenario.sessionKeepAliveTimeoutMs);
   }
 
   #countSaved(doneHere: number): void {

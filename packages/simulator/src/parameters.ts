@@ -1,4 +1,11 @@
-import { headStartsMs, requestIntervalMs, scenarioDefaults, scenarioOf, sum } from './scenario.ts';
+import {
+  headStartsMs,
+  requestIntervalMs,
+  scenarioDefaults,
+  scenarioOf,
+  sendsCookies,
+  sum,
+} from './scenario.ts';
 import type { Profile, Scenario } from './scenario.ts';
 import * as kinds from './value-kinds.ts';
 import type { Kind } from './value-kinds.ts';
@@ -27,6 +34,7 @@ const parameters: Readonly<Record<keyof Scenario, readonly [kind: Kind, meaning:
   meanUptimeMs: [orNever(milliseconds(1)), 'mean time until a server is replaced'],
   cleanShutdowns: [share, 'servers that leave gracefully; the others vanish'],
   calculationsPerCookie: [orNever(calculations), 'work between state cookies'],
+  session: [oneOf('plain', 'commits'), "the papers' session, or the default one of openSession"],
   registrarsPerLan: [count(100), 'registrars of each LAN'],
   registrarMeanUptimeMs: [orNever(milliseconds(1)), 'mean time until a registrar vanishes'],
   registrarDowntimeMs: [milliseconds(0), 'time until it is back'],
@@ -167,6 +175,6 @@ function stepsOf(scenario: Scenario): Record<string, number> {
     'calculationsPerRequest, targetUtilization': requests,
     meanUptimeMs: elementsMs / scenario.meanUptimeMs,
     'elements, warmUpMs': elementsMs / 280_000, // they renew their registrations
-    calculationsPerCookie: scenario.mode === 'exact' ? work / scenario.calculationsPerCookie : 0,
+    calculationsPerCookie: sendsCookies(scenario) ? work / scenario.calculationsPerCookie : 0,
   };
 }

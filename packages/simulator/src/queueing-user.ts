@@ -5,17 +5,21 @@ import type {
   FailoverStarted,
   Message,
   Selection,
+  SessionClosed,
+  SessionEngineOptions,
   SessionHandler,
   Timer,
 } from '@rserpool/pool-engine';
+import { CommitSessionEngine } from '@rserpool/pool-engine/internal';
 import { JobQueue, RequestedJob, arrivalsOf, rejectionPauseMs } from '@rserpool/services/calcapp';
 import type { JobMessageType, JobTimeouts, PoolLink, QueuedJob } from '@rserpool/services/calcapp';
 import type { PoolHandle } from '@rserpool/wire';
 import type { VirtualHost } from '@rserpool/virtual-network';
 import { JobMessage, calculationPool } from './job-message.ts';
 import { Machine, SilentHost } from './network.ts';
-import type { LoggedRequest } from './request-log.ts';
-import { requestIntervalMs } from './scenario.ts';
+import type { Connection } from './network.ts';
+import type { LoggedRequest, RequestOutcome } from './request-log.ts';
+import { requestIntervalMs, sendsKeepAlives } from './scenario.ts';
 import type { Simulation } from './simulation.ts';
 
 /** A pool user: requests arrive at random, and wait until those before them are completed. */
@@ -26,6 +30,8 @@ export class QueueingUser {
   readonly engine: PoolUserEngine;
   readonly timeouts: JobTimeouts;
   readonly queue: JobQueue;
+  /** Whether it behaves like the papers' users, instead of like a client with default options. */
+  readonly isPaper: boolean;
   /** Only if requests are logged: those that are not completed, and how far each has come. */
   readonly #open = new Map<QueuedJob, Pick<LoggedRequest, 'server' | 'failovers'>>();
 
@@ -36,10 +42,11 @@ export class QueueingUser {
     this.host = new SilentHost(clock, `user ${address}`, this.machine);
     this.timeouts = {
       requestTimeoutMs: scenario.requestTimeoutMs,
-      keepAliveMs: scenario.mode === 'fast' ? Infinity : scenario.sessionKeepAliveMs,
+      keepAliveMs: sendsKeepAlives(scenario) ? scenario.sessionKeepAliveMs : Infinity,
       keepAliveTimeoutMs: scenario.sessionKeepAliveTimeoutMs,
     };
-    const isPaper = scenario.profile === 'paper';
+    const isPaper = scenario.profile === 'paper' && scenario.session === 'plain';
+    this.isPaper = isPaper;
     this.engine = new PoolUserEngine(
       Object.assign(this.host, { connectRegistrar: simulation.asap.connector(this.machine) }),
       {
@@ -67,7 +74,7 @@ export class QueueingUser {
   }
 
   /** Requests that end in the warm-up are in no result, and so in no log. */
-  logEnd(job: QueuedJob, outcome: 'completed' | 'open'): void {
+  logEnd(job: QueuedJob, outcome: RequestOutcome): void {
     const { clock, scenario, log } = this.simulation;
     const course = this.#open.get(job);
     this.#open.delete(job);
@@ -113,11 +120,12 @@ class RequestSession implements SessionHandler, PoolLink {
   readonly #user: QueueingUser;
   readonly #job: QueuedJob;
   readonly #requested: RequestedJob;
-  readonly #session: SessionEngine;
+  readonly #session: SessionEngine | CommitSessionEngine;
   readonly #beganAtMs: number;
   readonly #forgetful: ForgetfulSelector | undefined;
   #wasAccepted = false;
-  #elementAddress: string | undefined;
+  /** The latest attempt to reach an element. */
+  #connection: Connection<Message> | undefined;
 
   constructor(user: QueueingUser, job: QueuedJob) {
     this.#user = user;
@@ -125,25 +133,21 @@ class RequestSession implements SessionHandler, PoolLink {
     this.#requested = new RequestedJob(user.host, job, user.timeouts, this);
     const { clock, sessions, scenario } = user.simulation;
     this.#beganAtMs = clock.nowMs;
-    if (scenario.profile === 'paper') this.#forgetful = new ForgetfulSelector(user.engine, user.host);
-    this.#session = new SessionEngine(
-      {
-        host: user.host,
-        poolHandle: calculationPool,
-        selector: this.#forgetful ?? withoutCauses(user.engine),
-        connectElement: (remote, handler) => {
-          [this.#elementAddress] = remote.addresses;
-          return sessions.connect(user.machine, remote, handler);
-        },
-        connectTimeoutMs: scenario.requestTimeoutMs,
-        resend: false, // the job repeats its request itself
-        usesNotices: false, // the papers model the RFCs' messages
-        ...(this.#forgetful === undefined
-          ? {}
-          : { avoidFailedElementMs: 0, retryDelayMs: { min: 200, max: 30_000 } }),
-      },
-      this,
-    );
+    if (user.isPaper) this.#forgetful = new ForgetfulSelector(user.engine, user.host);
+    const options: SessionEngineOptions = {
+      host: user.host,
+      poolHandle: calculationPool,
+      selector: this.#forgetful ?? withoutCauses(user.engine),
+      connectElement: (remote, handler) =>
+        (this.#connection = sessions.connect(user.machine, remote, handler)),
+      connectTimeoutMs: scenario.requestTimeoutMs,
+      ...(user.isPaper && { avoidFailedElementMs: 0, retryDelayMs: { min: 200, max: 30_000 } }),
+    };
+    // Without commits, the job repeats its request itself, and only the RFCs' messages are sent.
+    this.#session =
+      scenario.session === 'commits'
+        ? new CommitSessionEngine(options, this)
+        : new SessionEngine({ ...options, resend: false, usesNotices: false }, this);
     this.#session.open();
   }
 
@@ -152,7 +156,10 @@ class RequestSession implements SessionHandler, PoolLink {
   }
 
   onResumed(event: FailoverCompleted): void {
-    this.#requested.onConnected(event);
+    // A session with commits sends an uncommitted request again by itself.
+    this.#requested.onConnected(
+      this.#session instanceof CommitSessionEngine ? { cookieEchoed: true } : event,
+    );
   }
 
   onMessage(message: Message): void {
@@ -177,8 +184,12 @@ class RequestSession implements SessionHandler, PoolLink {
     // One message at a time.
   }
 
-  onClosed(): void {
-    // After the request was completed.
+  onClosed({ code }: SessionClosed): void {
+    if (code === 'closed') return; // the request was completed
+    this.#user.simulation.counts.failedRequests++;
+    this.#user.logEnd(this.#job, 'failed');
+    this.#requested.onDisconnected();
+    this.#user.queue.next();
   }
 
   send(type: JobMessageType): void {
@@ -186,7 +197,9 @@ class RequestSession implements SessionHandler, PoolLink {
   }
 
   failover(options: { readonly unreachable: boolean }): void {
-    this.#session.failover(options);
+    // A failover on request is no loss for a session with commits, so the connection has to fail.
+    if (this.#session instanceof CommitSessionEngine) this.#connection?.abort();
+    else this.#session.failover(options);
   }
 
   onAccepted(): void {
@@ -197,7 +210,7 @@ class RequestSession implements SessionHandler, PoolLink {
       counts.startupMs += clock.nowMs - this.#beganAtMs;
     }
     this.#wasAccepted = true;
-    this.#user.logAcceptance(this.#job, this.#elementAddress);
+    this.#user.logAcceptance(this.#job, this.#connection?.remote.addresses[0]);
   }
 
   onCompleted(): void {
@@ -264,6 +277,8 @@ function withoutCauses(engine: PoolUserEngine): ElementSelector {
   return {
     select: (...selection) => engine.select(...selection),
     prepare: (pool) => engine.prepare(pool),
+    listAll: (...listing) => engine.listAll(...listing),
+    rankingOf: (pool) => engine.rankingOf(pool),
     noteConnection: (...connection) => engine.noteConnection(...connection),
     reportFailure: (pool, elementId) => engine.reportFailure(pool, elementId),
   };

@@ -1,4 +1,4 @@
-/** `open`: the run ended first. `refused`: no server would take it. `failed`: its server died, and it could not be repeated. */
+/** `open`: the run ended first. `refused`: no server would take it. `failed`: its server died, and it was not repeated. */
 export type RequestOutcome = 'completed' | 'failed' | 'refused' | 'open';
 
 /** What became of one request. Times count from when measuring began. */

@@ -41,6 +41,11 @@ export interface Scenario {
   readonly cleanShutdowns: number;
   /** An element sends a state cookie each time it has done this much work for a request. */
   readonly calculationsPerCookie: number;
+  /**
+   * `plain`: the papers' session, which has only the RFCs' state cookies. `commits`: the default session of `openSession`. Its element commits
+   * the request at once, and its state cookies are checkpoints. A request can then give up, and counts as failed.
+   */
+  readonly session: 'plain' | 'commits';
   /** Registrars of each LAN, which its elements and users know. */
   readonly registrarsPerLan: number;
   /** Mean time for which a registrar runs before it vanishes; exponentially distributed. */
@@ -163,6 +168,7 @@ export const scenarioDefaults: Scenario = {
   meanUptimeMs: never,
   cleanShutdowns: 1,
   calculationsPerCookie: 1e7,
+  session: 'plain',
   registrarsPerLan: 1,
   registrarMeanUptimeMs: never,
   registrarDowntimeMs: 0,
@@ -216,6 +222,16 @@ export function scenarioOf(changes: Partial<Scenario>): Scenario {
 
 export function isPolicyFile(policy: unknown): policy is PolicyFile {
   return typeof policy === 'string' && /\.[mc]?js(?:$|[:?])/.test(policy);
+}
+
+/** Whether state cookies are sent, instead of computed. A session with commits judges its losses by when checkpoints arrive. */
+export function sendsCookies({ mode, session }: Scenario): boolean {
+  return mode === 'exact' || session === 'commits';
+}
+
+/** Whether users send keep-alives. With commits they stand for the transport's heartbeats, which the session does not see. */
+export function sendsKeepAlives({ mode, session }: Scenario): boolean {
+  return mode === 'exact' && session === 'plain';
 }
 
 /** Mean time between two requests of a user, so that all of them together ask for the target utilization. */

@@ -13,6 +13,8 @@ export class Counts {
   completedCalculations = 0;
   /** Of each completed request, from its arrival at its user. */
   readonly handlingTimesMs: number[] = [];
+  /** Their sessions have given up. */
+  failedRequests = 0;
   /** From when a user began with a request until an element accepted it. */
   startupMs = 0;
   startups = 0;
@@ -41,9 +43,9 @@ export interface Results {
   readonly handlingTimeP50Ms?: number;
   readonly handlingTimeP95Ms?: number;
   readonly handlingTimeP99Ms?: number;
-  /** Requests that have arrived, less those that were completed. Near 0 in a steady state. */
+  /** Requests that have arrived, less those that have ended. Near 0 in a steady state. */
   readonly queueGrowth?: number;
-  /** Only with a workload: requests that were refused, or lost with their server. The handling times are those of the others. */
+  /** Requests that have given up or, with a workload, were refused or lost with their server. The handling times are those of the others. */
   readonly failedRequests?: number;
   /** Only with a workload: each server's speed, and its share of the completed requests. Servers count from 1. */
   readonly [ofServer: `server${'Speed' | 'Share'}${number}`]: number;
@@ -74,6 +76,7 @@ export function resultsOf(
     handlingTimeP50Ms: percentileMs(50),
     handlingTimeP95Ms: percentileMs(95),
     handlingTimeP99Ms: percentileMs(99),
-    queueGrowth: counts.offeredRequests - requests,
+    queueGrowth: counts.offeredRequests - requests - counts.failedRequests,
+    failedRequests: counts.failedRequests,
   };
 }

@@ -71,7 +71,7 @@ const requiredResults: readonly (keyof Results)[] = [
 ];
 
 /**
- * Reads what {@link writeTable} has written. A value of x that the table lacks altogether is left out: figures have grown.
+ * Reads what {@link writeTable} has written. A value of x, or a curve, that the table lacks altogether is left out: figures have grown.
  * @throws Error if it belongs to another experiment, or is not whole
  */
 export function readTable(experiment: Experiment, text: string): ExperimentResult {
@@ -108,9 +108,10 @@ export function readTable(experiment: Experiment, text: string): ExperimentResul
     if (seedOf(row) !== ofPoint.length + 1) refuse(`the seeds 1, 2, 3 ... once each at ${place.join(', ')}`);
     ofPoint.push(Object.fromEntries(entries) as Results); // its columns are checked
   }
-  const xs = new Set(rows.map((row) => row[parameters.length - 1]));
+  const values = parameters.map((_, column) => new Set(rows.map((row) => row[column])));
   const isMissing = ({ place }: Point): boolean =>
-    xs.has(String(place.at(-1))) && runs.get(place.join('\t'))?.length === 0;
+    place.every((value, column) => values[column]?.has(String(value))) &&
+    runs.get(place.join('\t'))?.length === 0;
   if (rows.length === 0 || points.some(isMissing)) refuse('all its points');
   return resultOf(experiment, [...runs.values()]);
 }

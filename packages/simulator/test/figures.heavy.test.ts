@@ -145,6 +145,7 @@ test('all points of a figure have one estimator, even if some have fewer runs', 
 test.each([
   [{ requests: 2_000, queueGrowth: 10 }, undefined],
   [{ requests: 2_000, queueGrowth: 200 }, 'not steady'],
+  [{ requests: 2_000, failedRequests: 1 }, 'requests gave up'],
   [{ requests: 40 }, 'few requests'],
   [{ requests: 0 }, 'no request completed'],
 ])('a point with %j is doubted: %s', (results, doubt) => {
@@ -267,6 +268,14 @@ test('a table of 6cb51ea1 opens whole, also as Windows saves it', () => {
   expect(points[0]?.runs[1]).toMatchObject({ handlingTimeMs: 1621.2397960841822, requests: 773 });
   expect(readTable(figure('planetlab'), `\uFEFF${oldTable.replaceAll('\n', '\r\n')}`).points).toEqual(points);
   expect(readTable(figure('planetlab'), oldTable.replaceAll('\n', '\r')).points).toEqual(points);
+});
+
+test('a table from before the curves with commits opens with its three curves', () => {
+  const experiment = figure('failover-mechanisms');
+  const whole = resultFrom(experiment, () => [{}, {}]);
+  const { points } = readTable(experiment, writeTable(whole, []).replaceAll(/^commits.*\n/gm, ''));
+  expect(points).toHaveLength(15);
+  expect(points).toEqual(whole.points.slice(0, 15));
 });
 
 test.each([

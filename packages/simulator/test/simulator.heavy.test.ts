@@ -2,14 +2,18 @@ import { policyDefinitions } from '@rserpool/pool-engine';
 import { expect, test } from 'vitest';
 import { describeParameters, estimate, scenarioDefaults, simulate } from '../src/index.ts';
 import type { Results, Scenario, TimedEvent } from '../src/index.ts';
+import { vanishing } from '../src/experiments/vanishing-elements.ts';
 import { readParameter } from '../src/parameters.ts';
 import { estimateAtTarget } from '../src/repetitions.ts';
 import type { Estimate } from '../src/repetitions.ts';
+import { RequestLog, unpackRequests } from '../src/request-log.ts';
+import { simulateInto } from '../src/simulation.ts';
 
 test.each<[what: string, scenario: Partial<Scenario>]>([
   ['some elements vanish, frequent cookies', { cleanShutdowns: 0.5, calculationsPerCookie: 1e6 }],
   ['three LANs', { elements: [3, 3, 3], users: [10, 10, 10], wanDelayMs: 30, reportsUntilRemoval: 3 }],
   ['two registrars', { registrarsPerLan: 2 }],
+  ['with commits', { session: 'commits', cleanShutdowns: 0.5, calculationsPerCookie: 1e6 }],
   ['as shipped', { profile: 'shipped', failureDetectionMs: 5_000 }],
 ])('both modes give the same: %s', (_what, scenario) => {
   const all = {
@@ -34,6 +38,41 @@ test('as shipped, two registrars that fail all the time are as good as one that 
   );
   expect(two).toBeGreaterThan(0.95 * (steady ?? 1));
   expect(one).toBeLessThan(0.9 * (steady ?? 1));
+});
+
+test('with commits, a request starts one round trip later, for the greeting', () => {
+  const [plain, commits] = (['plain', 'commits'] as const).map(
+    (session) =>
+      simulate({ session, profile: 'shipped', lanDelayMs: 200, measuredMs: 60_000 }, 1).startupDelayMs,
+  );
+  expect([plain, commits]).toEqual([expect.closeTo(1_600), expect.closeTo(2_000)]);
+});
+
+const crashing = { ...vanishing, session: 'commits', targetUtilization: 0.25, meanUptimeMs: 10_000 } as const;
+
+test('with commits and frequent checkpoints, no request gives up, and a crash costs half a checkpoint', () => {
+  const results = simulate({ ...crashing, calculationsPerCookie: 2e5, measuredMs: 1_200_000 }, 1);
+  expect(results.failoversPerRequest).toBeGreaterThan(0.9);
+  expect(results.failedRequests).toBe(0);
+  // A request of 1e7 calculations loses 1e5 at each failover.
+  expect((100 * (results.workOverhead - 1)) / results.failoversPerRequest).toBeCloseTo(1, 0);
+});
+
+test('with commits and no checkpoints, long requests give up, and each is counted and logged once', () => {
+  const log = new RequestLog();
+  const scenario = { ...crashing, calculationsPerCookie: Infinity, warmUpMs: 600_000, measuredMs: 600_000 };
+  const { requests, failedRequests = 0, queueGrowth } = simulateInto(log, scenario, 1);
+  const logged = Object.groupBy(unpackRequests(log.pack()), ({ outcome }) => outcome);
+  expect(failedRequests).toBeGreaterThan(0.05 * requests);
+  expect([logged.completed?.length, logged.failed?.length]).toEqual([requests, failedRequests]);
+  expect(logged.open?.length).toBe(queueGrowth);
+});
+
+test('with commits, clean shutdowns lose neither work nor requests', () => {
+  const results = simulate({ ...crashing, cleanShutdowns: 1, calculationsPerCookie: Infinity }, 1);
+  expect(results.failoversPerRequest).toBeGreaterThan(0.9);
+  expect(results.failedRequests).toBe(0);
+  expect(results.workOverhead).toBeCloseTo(1, 2);
 });
 
 test('the same seed gives the same results, and the same requests whatever the policy is', () => {

@@ -2,6 +2,7 @@
 export { loadPolicyModule } from '../policy-module.ts';
 export { readPolicySource } from '../policy-parameters.ts';
 export type { ElementStatus, PolicyModule } from '@rserpool/pool';
+export { jobCookie } from './job.ts';
 export type { Job, JobMessageType } from './job.ts';
 export { arrivalsOf, JobQueue } from './job-queue.ts';
 export type { Arrival, QueuedJob } from './job-queue.ts';

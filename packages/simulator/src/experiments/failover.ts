@@ -175,7 +175,14 @@ export const cookiesPerRequest: Experiment = {
   ],
 };
 
-const mechanisms = { 'begin anew': Infinity, 'one state cookie': 1, 'ten state cookies': 0.1 };
+const mechanisms = {
+  'begin anew': { calculationsPerCookie: Infinity },
+  'one state cookie': { calculationsPerCookie: 1e7 },
+  'ten state cookies': { calculationsPerCookie: 1e6 },
+  'commits, no checkpoint': { session: 'commits', calculationsPerCookie: Infinity },
+  'commits, 1 checkpoint': { session: 'commits', calculationsPerCookie: 1e7 },
+  'commits, 10 checkpoints': { session: 'commits', calculationsPerCookie: 1e6 },
+} as const;
 const mechanismNames = Object.keys(mechanisms) as (keyof typeof mechanisms)[];
 const failoverUptimes = [1, 2, 5, 10, 20];
 
@@ -185,16 +192,14 @@ export const failoverMechanisms: Experiment = {
   title: 'Begin anew, or go on from a state cookie',
   plotTitle: 'Abort and restart, or state cookies',
   about:
-    'The paper concludes this from figures 12 and 13. We compare both mechanisms in one setting, where requests ask for 25 % of the capacity.',
+    'The paper concludes this from figures 12 and 13. We compare both mechanisms in one setting, where requests ask for 25 % of the capacity. We add our default session, whose cookies are commits and checkpoints.',
   scenario: { ...vanishing, targetUtilization: 0.25 },
   x: vary('uptime', 'server MTBF / request duration', failoverUptimes, (requests) => ({
     meanUptimeMs: requests * 10_000,
   })),
   curves: [
     withLabels(
-      vary('mechanism', 'failover mechanism', mechanismNames, (name) => ({
-        calculationsPerCookie: mechanisms[name] * 1e7,
-      })),
+      vary('mechanism', 'failover mechanism', mechanismNames, (name) => mechanisms[name]),
       {
         'begin anew': 'abort and restart',
         'one state cookie': '1 cookie per request',
@@ -202,7 +207,10 @@ export const failoverMechanisms: Experiment = {
       },
     ),
   ],
-  panels: [{ measure: 'speed', range: [0, 100] }],
+  panels: [
+    { measure: 'speed', range: [0, 100] },
+    { measure: 'failed', range: [0, 10] },
+  ],
   repetitions: 10,
   statements: [
     claim('If elements are reliable enough, it is good enough to begin anew.', ({ speed }) =>
