@@ -7,13 +7,19 @@ import type { ClientKind } from './chain-client.ts';
 import { chainService } from './chain-service.ts';
 import { noCommitCounts } from './chain.ts';
 import type { CommitCounts } from './chain.ts';
+import { runLongJobWorld } from './long-job-world.ts';
+import type { LongJobCounts } from './long-job-world.ts';
 import { runPoisonWorld } from './poison-world.ts';
 import type { PoisonCounts } from './poison-world.ts';
 import type { SourceCounts } from './source-counts.ts';
 import type { StreamCounts } from './stream.ts';
 
 export interface CommitWorldResult {
-  readonly counts: CommitCounts & SourceCounts & StreamCounts & PoisonCounts & { readonly events: number };
+  readonly counts: CommitCounts &
+    SourceCounts &
+    StreamCounts &
+    PoisonCounts &
+    LongJobCounts & { readonly events: number };
   /** The same for two runs that were alike. */
   readonly digest: string;
 }
@@ -26,7 +32,8 @@ const keyDeliveries = ['restart', 'reload', 'reload-same-id'] as const;
 /**
  * Sessions with commits, under the faults of the call worlds. Each final state must include every message once and in order, except those
  * that the client was told are not committed. A second world then has tokens, batches and key rotations, a
- * third has checkpoints and derived states, and a fourth has a session that crashes its servers. Every fourth seed uses our own SCTP,
+ * third has checkpoints and derived states, a fourth has a session that crashes its servers, and a fifth has long jobs under the
+ * papers' failure model. Every fourth seed uses our own SCTP,
  * with packet loss.
  * @throws WorldViolation when a promise is broken
  */
@@ -50,13 +57,22 @@ export async function runCommitWorld(
   const streamCounts = runStreamWorld(streams, seconds * 500);
   const poisoned = newWorld(seed, observer);
   const poisonCounts = runPoisonWorld(poisoned);
-  const clocks = [chains, sources, streams, poisoned].map(({ clock }) => clock);
+  const longJobs = newWorld(seed, observer);
+  const longJobCounts = runLongJobWorld(longJobs);
+  const clocks = [chains, sources, streams, poisoned, longJobs].map(({ clock }) => clock);
   const events = clocks.reduce((sum, { eventsRun }) => sum + eventsRun, 0);
-  const counts = { ...run.counts, ...sourceCounts, ...streamCounts, ...poisonCounts, events };
+  const counts = {
+    ...run.counts,
+    ...sourceCounts,
+    ...streamCounts,
+    ...poisonCounts,
+    ...longJobCounts,
+    events,
+  };
   return { counts, digest: JSON.stringify([counts, ...clocks.map(({ nowMs }) => nowMs)]) };
 }
 
-function newWorld(seed: number, observer: CallWorldOptions['observer']): PoolWorld {
+export function newWorld(seed: number, observer?: CallWorldOptions['observer']): PoolWorld {
   const overSctp = seed % 4 === 0;
   const world = new PoolWorld({
     seed,
