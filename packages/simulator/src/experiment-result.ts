@@ -78,7 +78,7 @@ export type Doubt =
 export const doubtTexts: Readonly<Record<Doubt, string>> = {
   failed: 'a run has not come to its end, so the point has no numbers',
   'requests gave up':
-    "speeds and times are only those of the other requests; the measure 'failed' has the share",
+    'speeds and times are only those of the others; the column failedRequests of the .tsv file counts them',
   'no request completed': 'a run has no result: raise measuredMs, or timeouts that are below the round trip',
   'few requests': 'runs complete fewer than 100 requests: raise measuredMs',
   'not steady': 'queues grow or drain, so speeds and times depend on the length of the run',
