@@ -1,6 +1,6 @@
 import type { FailoverReason, Timer } from '@rserpool/pool-engine';
 import { defaultMaxDeliveryAttempts, streamProgressMs } from '@rserpool/pool-engine/internal';
-import type { LossCounts, Survivor } from '@rserpool/pool-engine/internal';
+import type { LossCounts } from '@rserpool/pool-engine/internal';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { renewalOf, sealMethod, streamWindow } from '../call-messages.ts';
@@ -36,7 +36,7 @@ const quarantineStatus: CallStatus = { holdsTimeout: true };
 
 /** What a call needs of its session. */
 export interface CallOwner extends LinkedSession {
-  readonly client: Pick<ClientParts, 'options' | 'lossReports'>;
+  readonly client: Pick<ClientParts, 'options' | 'lossReports' | 'lostCalls'>;
   /** Ends one of its calls, unless that has ended. */
   end(call: PendingCall, outcome: CallOutcome): void;
   /** The call is a stream, which takes no room from calls. */
@@ -143,14 +143,19 @@ export class PendingCall implements CallHandle {
     this.#deadlineMs = order.deadlineMs ?? Infinity;
     if (order.upload !== undefined) this.#upload = new UploadSender();
     if (order.page !== undefined) this.#continueFor(order.page);
-    if (repeats === undefined) return;
+    if (repeats === undefined) {
+      const failed = session.client.lostCalls.ruleOf(order);
+      if (failed !== undefined && this.#serverLosses === undefined)
+        (this.#serverLosses = this.#newLosses()).rule.inherit(failed);
+      return;
+    }
     this.#firstId = repeats.#firstId ?? repeats.id;
     this.#key = repeats.#key;
     this.#keyOrder = repeats.#keyOrder;
     // An overlapping try that is still queued will be sent too. Only one may be the first attempt, or a `once` method would run twice.
     this.#attempts = repeats.#attempts + Number(repeats.#phase === 'queued');
     if (order.countsEarlierTry === true) this.#attempts++;
-    this.#serverLosses = repeats.#serverLosses ??= new CallLosses(session.client);
+    this.#serverLosses = repeats.#serverLosses ??= this.#newLosses();
     this.#items = repeats.#items;
     this.#resume = repeats.#resume;
     this.#taken = repeats.#taken;
@@ -215,13 +220,14 @@ export class PendingCall implements CallHandle {
 
   /** The servers that it has lost in a row. */
   get losses(): number {
-    return this.lossCounts?.recent ?? 0;
+    this.#countCarriedTime();
+    return this.#serverLosses?.rule.recent ?? 0;
   }
 
   /** Undefined until a server is lost. */
   get lossCounts(): LossCounts | undefined {
     this.#countCarriedTime();
-    const counts = this.#serverLosses?.counts;
+    const counts = this.#serverLosses?.rule.counts;
     return counts?.total === 0 ? undefined : counts;
   }
 
@@ -231,17 +237,12 @@ export class PendingCall implements CallHandle {
 
   /** Defined while it may be what kills its servers. */
   get suspicion(): CallLosses | undefined {
-    return this.#serverLosses?.counts.isSuspect === true ? this.#serverLosses : undefined;
-  }
-
-  /** The server that a later run of a browser's call must stay off. */
-  get survivor(): Survivor | undefined {
-    return this.#serverLosses?.quarantine.survivor;
+    return this.#serverLosses?.rule.isSuspect === true ? this.#serverLosses : undefined;
   }
 
   /** The server that it must stay off. */
   get spared(): number | undefined {
-    return this.#serverLosses?.quarantine.spared;
+    return this.#serverLosses?.rule.spared;
   }
 
   /** It is a stream in quarantine that has neither steps nor changes of the state, which later calls would have to follow. */
@@ -462,6 +463,7 @@ export class PendingCall implements CallHandle {
     this.#algorithm = checksumAlgorithmOf(head);
     this.#items &&= new ItemChecksum(this.#algorithm, head.received, head.checksum);
     this.#phase = 'sent';
+    this.#serverLosses?.quarantine.onServerReached();
     this.#link = link;
     this.#attempts++;
     this.#takenTold = head.taken;
@@ -472,7 +474,8 @@ export class PendingCall implements CallHandle {
   /** Its server's answers no longer count. */
   detach(phase: 'queued' | 'ended'): void {
     // The minute of a stream adds up over drains.
-    if (phase === 'queued' && this.#isMeantToLast) this.#serverLosses ??= new CallLosses(this.session.client);
+    if (phase === 'queued' && this.#isMeantToLast) this.#serverLosses ??= this.#newLosses();
+    if (phase === 'ended') this.#rememberEnd();
     this.#countCarriedTime();
     this.#link?.forgetCall(this.id);
     this.#link = this.#segmentsSent = undefined;
@@ -480,7 +483,7 @@ export class PendingCall implements CallHandle {
     this.#isStepStatusInherited = true;
     this.#phase = phase;
     if (phase === 'queued') this.#onStatus(noStatus);
-    else this.#serverLosses?.review.stop();
+    else this.#serverLosses?.quarantine.stop();
     this.#graceTimer?.cancel();
   }
 
@@ -499,7 +502,7 @@ export class PendingCall implements CallHandle {
     if (opens === 'held') this.#segmentsSent = 0;
     if (encoded !== undefined) {
       if (!journal.add(encoded)) this.#link?.abort('misbehaved');
-      else this.#recordsHere++;
+      else if (++this.#recordsHere > 1) this.#serverLosses?.rule.onProgress('output');
     }
     if ((encoded ?? opens) !== undefined) this.observer.onJournal?.(opens);
     this.#sendSegments();
@@ -530,6 +533,7 @@ export class PendingCall implements CallHandle {
     if (head.type === 'item' && !this.#isCancelled) {
       if (this.#isStepStatusInherited) this.#onStepStatus(undefined);
       this.#itemsHere++;
+      this.#serverLosses?.rule.onProgress('output');
       this.#paced = head.paced;
       (this.#items ??= new ItemChecksum(this.#algorithm)).add(encoded);
       this.observer.onItem?.(value);
@@ -540,22 +544,18 @@ export class PendingCall implements CallHandle {
 
   /** Its server has failed, perhaps through this call. */
   onServerFailed(link: ServerLink): void {
-    const losses = (this.#serverLosses ??= new CallLosses(this.session.client));
+    const losses = (this.#serverLosses ??= this.#newLosses());
     this.#countCarriedTime();
     this.#carriedUntilMs = link.heardAtMs;
     const hasLasted = this.session.client.options.host.nowMs() - this.sentAtMs >= streamProgressMs;
     const hasProgressed = this.hasProgressed || (this.#phase === 'streaming' && hasLasted);
-    losses.onLoss(
-      link,
-      this.method || 'save',
-      { givenAtMs: this.sentAtMs, hasProgressed },
-      this.#maxDeliveryAttempts,
-    );
+    if (!this.#isStream) this.session.client.lostCalls.onLoss(this.order);
+    losses.onLoss(link, this.method || 'save', { givenAtMs: this.sentAtMs, hasProgressed });
   }
 
   giveUp(
     failure = this.#serverLosses?.failure ??
-      tooManyLosses(this.order.method, this.#serverLosses?.review.survivedCount ?? 0),
+      tooManyLosses(this.order.method, this.#serverLosses?.quarantine.survivedCount ?? 0),
   ): void {
     this.#serverLosses?.onGivenUp(this.method || 'save', failure);
     this.fail(failure);
@@ -608,13 +608,23 @@ export class PendingCall implements CallHandle {
     return this.#phase === 'streaming' || this.hasProgressed;
   }
 
+  #rememberEnd(): void {
+    const { lostCalls } = this.session.client;
+    const rule = this.#serverLosses?.rule;
+    // A stream that has begun may be given up for its silence, and its repeat must then get a server at once.
+    if (this.#link !== undefined || this.#isStream) lostCalls.onAnswered(this.order);
+    else if (rule !== undefined && rule.recent > 0) lostCalls.onFailed(this.order, rule);
+  }
+
+  #newLosses(from?: LossCounts): CallLosses {
+    return new CallLosses(this.session.client, this.#maxDeliveryAttempts, from);
+  }
+
   /** The time for which a server was silent does not count. */
   #countCarriedTime(): void {
     if (this.#serverLosses === undefined || this.#link === undefined || !this.#isMeantToLast) return;
     const { heardAtMs } = this.#link;
-    this.#serverLosses.counts.onCarried(
-      Math.max(0, heardAtMs - Math.max(this.sentAtMs, this.#carriedUntilMs)),
-    );
+    this.#serverLosses.rule.onCarried(Math.max(0, heardAtMs - Math.max(this.sentAtMs, this.#carriedUntilMs)));
     this.#carriedUntilMs = heardAtMs;
   }
 
@@ -654,7 +664,7 @@ export class PendingCall implements CallHandle {
   #continueFor({ position, losses, journal, hasLeft, leftAfter, itemsRead }: PageOrder): void {
     const { attempts, items, checksum, resume } = position;
     this.journal = journal && new HeldJournal(journal);
-    this.#serverLosses = losses && new CallLosses(this.session.client, losses);
+    this.#serverLosses = losses && this.#newLosses(losses);
     this.#segmentsAtPage = journal?.length ?? 0;
     this.#itemsRead = itemsRead;
     this.#isCancelled = hasLeft;
