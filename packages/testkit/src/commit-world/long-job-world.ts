@@ -73,7 +73,6 @@ class LongJobWorld {
   readonly #model: FailureModel;
   readonly #counts = { ...noLongJobCounts };
   readonly #servers: readonly string[];
-  readonly #runningIds = new Set<number>();
   readonly #openJobs = new Set<LongJob>();
   #lastElementId = 100;
   #faultsEndAtMs = Infinity;
@@ -111,8 +110,7 @@ class LongJobWorld {
     this.#openJobs.add(job);
     submitLongJob(user, job, {
       onAdvanced: () => (crashesSinceAdvance = 0),
-      onServerLeft: (elementId) => {
-        const hasCrashed = !this.#runningIds.has(elementId);
+      onServerLeft: (hasCrashed) => {
         if (hasCrashed) crashesSinceAdvance++;
         this.#counts[hasCrashed ? 'crashesUnderJobs' : 'outagesUnderJobs']++;
       },
@@ -138,10 +136,8 @@ class LongJobWorld {
   #startServer(name: string): void {
     const world = this.#world;
     const elementId = ++this.#lastElementId;
-    this.#runningIds.add(elementId);
     world.startElement(name, { pool: longJobPool, registrars, elementId, service: longJobService });
     this.#planFault(this.#model.meanUptimeMs, () => {
-      this.#runningIds.delete(elementId);
       world.kill(name, this.#draw.oneOf('process', 'machine'));
       world.clock.setTimer(this.#model.replacementMs, () => this.#startServer(name));
     });

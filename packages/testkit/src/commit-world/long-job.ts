@@ -1,7 +1,7 @@
 // The job of the long-job world, at its servers and at its client.
-import type { Association, SessionEnd } from '@rserpool/pool-engine';
+import type { Association, SessionElement, SessionEnd } from '@rserpool/pool-engine';
 import { CommitSessionEngine, ServedCommitSession, SteadyClock } from '@rserpool/pool-engine/internal';
-import type { ElementService, ServiceContext, UserProcess } from '@rserpool/virtual-network';
+import type { ElementService, PoolWorld, ServiceContext, UserProcess } from '@rserpool/virtual-network';
 import { poolHandle } from '@rserpool/wire';
 import { decode } from './chain.ts';
 
@@ -82,17 +82,28 @@ export interface LongJobObserver {
   /** A commit or a checkpoint has arrived. */
   onAdvanced(): void;
   /** The connection to a server that had the job has ended before the result. */
-  onServerLeft(elementId: number): void;
+  onServerLeft(hasCrashed: boolean): void;
   onEnded(code: SessionEnd, result: unknown, problem: string | undefined): void;
+}
+
+/**
+ * Finds the process by its address, since a client with an old list reaches a replacement under the identifier of the dead server.
+ * @returns whether the process that has just welcomed the client is still running
+ */
+function watchServer(world: PoolWorld, { transport }: SessionElement): () => boolean {
+  const server = world.process(world.nameOf(transport.addresses[0] ?? ''));
+  // One without sessions has started while the Welcome of its predecessor was on the way.
+  const hasWelcomed = server?.kind === 'element' && server.service.sessionCount > 0;
+  return () => hasWelcomed && server.alive;
 }
 
 /** Submits a job in a session with default options, and closes that after the result. */
 export function submitLongJob(user: UserProcess, job: LongJob, observer: LongJobObserver): void {
-  let elementId: number | undefined;
+  let isServerAlive: (() => boolean) | undefined;
   let result: unknown;
   const leaveServer = (): void => {
-    if (elementId !== undefined && result === undefined) observer.onServerLeft(elementId);
-    elementId = undefined;
+    if (isServerAlive !== undefined && result === undefined) observer.onServerLeft(!isServerAlive());
+    isServerAlive = undefined;
   };
   const session: CommitSessionEngine = new CommitSessionEngine(
     {
@@ -102,8 +113,8 @@ export function submitLongJob(user: UserProcess, job: LongJob, observer: LongJob
       connectElement: user.newConnector(),
     },
     {
-      onOpen: (element) => (elementId = element.elementId),
-      onResumed: ({ to }) => (elementId = to.elementId),
+      onOpen: (element) => (isServerAlive = watchServer(user.world, element)),
+      onResumed: ({ to }) => (isServerAlive = watchServer(user.world, to)),
       onFailover: leaveServer,
       onCookie: () => observer.onAdvanced(),
       onMessage: ({ data }) => {
