@@ -43,9 +43,9 @@ export interface Scenario {
   readonly calculationsPerCookie: number;
   /**
    * `plain`: the papers' session, which has only the RFCs' state cookies. `commits`: the default session of `openSession`. Its element commits
-   * the request at once, and its state cookies are checkpoints. A request can then give up, and counts as failed.
+   * the request at once, and its state cookies are checkpoints. A request can then give up, and counts as failed. Default `plain`.
    */
-  readonly session: 'plain' | 'commits';
+  readonly session?: 'plain' | 'commits';
   /** Registrars of each LAN, which its elements and users know. */
   readonly registrarsPerLan: number;
   /** Mean time for which a registrar runs before it vanishes; exponentially distributed. */

@@ -273,7 +273,7 @@ test('a table of 6cb51ea1 opens whole, also as Windows saves it', () => {
 test('a table from before the curves with commits opens with its three curves', () => {
   const experiment = figure('failover-mechanisms');
   const whole = resultFrom(experiment, () => [{}, {}]);
-  const { points } = readTable(experiment, writeTable(whole, []).replaceAll(/^commits.*\n/gm, ''));
+  const { points } = readTable(experiment, writeTable(whole, []).replaceAll(/^\w+ checkpoint.*\n/gm, ''));
   expect(points).toHaveLength(15);
   expect(points).toEqual(whole.points.slice(0, 15));
 });

@@ -17,8 +17,8 @@ function table1Times(heading: string): string[] {
   return [0, 2].flatMap((word) => cells.map((cell) => cell.split(' ')[word] ?? ''));
 }
 
-test('each paper has one picture and one command, and the page has no other command', () => {
-  const sections = ['GLOBECOM', 'ICDS', 'IJAIT', 'KiVS', 'ATNAC'].map(sectionOf);
+test('each section has one picture and one command, and the page has no other command', () => {
+  const sections = ['GLOBECOM', 'ICDS', 'IJAIT', 'The default session', 'KiVS', 'ATNAC'].map(sectionOf);
   for (const section of sections) expect(section.match(/^!\[/gm)).toHaveLength(1);
   expect(commandsOf(readPage('rserpool/papers'))).toEqual(sections.map((section) => commandsOf(section)[0]));
 });
@@ -48,6 +48,20 @@ test("IJAIT: the command prints the page's utilizations and speeds", async () =>
   expect([at('1', 'utilization'), at('1', 'handling speed'), at('100', 'handling speed')]).toEqual(
     columnsOf(section, 'Ours'),
   );
+});
+
+// Any change to the client's random pauses moves the numbers with commits a little.
+test("the default session: the command agrees with the page's first table", async () => {
+  const [section = ''] = sectionOf('The default session').split('###');
+  const stdout = await runCommandOf(section);
+  const speeds = printedMeans(stdout, 'handling speed');
+  const [plain, commits = []] = columnsOf(section, 'Speed');
+  const [givenUp = []] = columnsOf(section, 'Gave up');
+  const largestGap = (printed: string[], shown: string[]): number =>
+    Math.max(...[0, 1, 2].map((row) => Math.abs(Number(printed[3 + row]) - Number(shown[row]))));
+  expect(speeds.slice(0, 3)).toEqual(plain);
+  expect(largestGap(speeds, commits)).toBeLessThan(1.5);
+  expect(largestGap(printedMeans(stdout, 'failed'), givenUp)).toBeLessThan(0.5);
 });
 
 test('GLOBECOM: the demo ends as the page says', () => expectLastLine('GLOBECOM'));

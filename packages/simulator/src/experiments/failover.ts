@@ -179,9 +179,9 @@ const mechanisms = {
   'begin anew': { calculationsPerCookie: Infinity },
   'one state cookie': { calculationsPerCookie: 1e7 },
   'ten state cookies': { calculationsPerCookie: 1e6 },
-  'commits, no checkpoint': { session: 'commits', calculationsPerCookie: Infinity },
-  'commits, 1 checkpoint': { session: 'commits', calculationsPerCookie: 1e7 },
-  'commits, 10 checkpoints': { session: 'commits', calculationsPerCookie: 1e6 },
+  'no checkpoint': { session: 'commits', calculationsPerCookie: Infinity },
+  'one checkpoint': { session: 'commits', calculationsPerCookie: 1e7 },
+  'ten checkpoints': { session: 'commits', calculationsPerCookie: 1e6 },
 } as const;
 const mechanismNames = Object.keys(mechanisms) as (keyof typeof mechanisms)[];
 const failoverUptimes = [1, 2, 5, 10, 20];
@@ -190,7 +190,7 @@ export const failoverMechanisms: Experiment = {
   name: 'failover-mechanisms',
   figure: 'IJAIT 2009, conclusions',
   title: 'Begin anew, or go on from a state cookie',
-  plotTitle: 'Abort and restart, or state cookies',
+  plotTitle: 'Abort and restart, state cookies, or commits',
   about:
     'The paper concludes this from figures 12 and 13. We compare both mechanisms in one setting, where requests ask for 25 % of the capacity. We add our default session, whose cookies are commits and checkpoints.',
   scenario: { ...vanishing, targetUtilization: 0.25 },
@@ -204,12 +204,15 @@ export const failoverMechanisms: Experiment = {
         'begin anew': 'abort and restart',
         'one state cookie': '1 cookie per request',
         'ten state cookies': '10 cookies per request',
+        'no checkpoint': 'commits without checkpoints',
+        'one checkpoint': 'commits and 1 checkpoint',
+        'ten checkpoints': 'commits and 10 checkpoints',
       },
     ),
   ],
   panels: [
     { measure: 'speed', range: [0, 100] },
-    { measure: 'failed', range: [0, 10] },
+    { measure: 'failed', range: [0, 20] },
   ],
   repetitions: 10,
   statements: [
