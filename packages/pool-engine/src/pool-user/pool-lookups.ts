@@ -2,10 +2,11 @@ import type { PoolHandle } from '@rserpool/wire';
 import type { Host, Timer } from '../port/host.ts';
 import type { RegistrarHunt } from '../registrar-hunt/registrar-hunt.ts';
 import type {
+  OnListed,
+  SelectOptions,
   SelectedElement,
   Selection,
   SelectionFailure,
-  SelectOptions,
 } from '../session/search/element-selector.ts';
 import { LookupPacer } from './lookup-pacer.ts';
 import type { OtherRegistrars } from './other-registrars.ts';
@@ -133,7 +134,7 @@ export class PoolLookups {
     );
   }
 
-  listAll(poolHandle: PoolHandle, onResult: (elements: readonly SelectedElement[]) => void): Timer {
+  listAll(poolHandle: PoolHandle, onResult: OnListed): Timer {
     const known = (): SelectedElement[] => {
       const members = this.#parts.views.get(poolHandle)?.membersWithLastResorts(none) ?? [];
       return members.map(({ element }) => element);
@@ -285,7 +286,7 @@ export class PoolLookups {
   #askOrUseCache<T>(
     ask: (onAnswer: (result: T) => void) => Timer,
     recall: () => T | undefined,
-    onResult: (result: T) => void,
+    onResult: (result: T, isCached?: boolean) => void,
   ): Timer {
     const { host, settings } = this.#parts;
     const nowMs = host.nowMs();
@@ -296,7 +297,7 @@ export class PoolLookups {
       const known = recall();
       if (known === undefined) return;
       asking.cancel();
-      onResult(known);
+      onResult(known, true);
     });
     asking = ask((result) => {
       patience.cancel();

@@ -18,10 +18,10 @@ import { unexplainedFailure } from '../session/search/element-failure.ts';
 import type { ElementFailure, OpenConnection } from '../session/search/element-failure.ts';
 import type {
   ElementSelector,
+  OnListed,
   Ranking,
-  SelectedElement,
-  Selection,
   SelectOptions,
+  Selection,
 } from '../session/search/element-selector.ts';
 import { FailureReports } from './failure-reports.ts';
 import { OtherRegistrars } from './other-registrars.ts';
@@ -158,7 +158,7 @@ export class PoolUserEngine implements ElementSelector {
     return this.#lookups.resolve(poolHandle, 'membership', onResult, options);
   }
 
-  listAll(poolHandle: PoolHandle, onResult: (elements: readonly SelectedElement[]) => void): Timer {
+  listAll(poolHandle: PoolHandle, onResult: OnListed): Timer {
     return this.#lookups.listAll(poolHandle, onResult);
   }
 

@@ -82,7 +82,13 @@ describe('a server that does not commit', () => {
     world.clock.runFor(29_000);
     expect(user.events).toEqual(['open 1']);
     world.clock.runFor(32_000);
-    expect(user.events).toEqual(['open 1', 'left 1: silent', 'resumed at 1', 'ended: gave-up [a]']);
+    expect(user.events).toEqual([
+      'open 1',
+      'left 1: silent',
+      'resumed at 1',
+      'left 1: silent',
+      'ended: gave-up [a]',
+    ]);
     expect(served).toEqual(['(new)', 'a', '(end)', '(new)', 'a', '(end)']);
     expect(session.problem).toMatch(
       /message 1 of the session .1 bytes. has failed at 2 servers.*pass every message to session.commit/,

@@ -67,14 +67,16 @@ test.each([
   ]);
 });
 
-test('after a pause, the survivor with the lowest identifier is spared, until the work gives up', () => {
-  const { quarantine, lose, hold, eventsAfter } = workIn([8, 5, 6, 7]);
+test('after a pause, the survivor with the lowest identifier is spared, and the work gives up when no other is listed', () => {
+  const { pool, quarantine, lose, hold, eventsAfter } = workIn([8, 5, 6, 7]);
   lose(5, [8, 6, 7]);
   lose(6, [8, 7]);
   hold();
   expect(eventsAfter(490)).toEqual([]);
   expect(eventsAfter(14_900)).toEqual(['spares 7']);
-  expect(eventsAfter(2_000)).toEqual(['gives up']);
+  expect(eventsAfter(2_000)).toEqual([]);
+  pool.listed = [7];
+  expect(eventsAfter(15_000)).toEqual(['gives up']);
   expect(quarantine.rule.spared).toBe(7);
 });
 

@@ -267,7 +267,7 @@ describe('connections that break while the servers live', () => {
 
   test('end a message that is never committed, and the error names the network', () => {
     const { closed, engine } = afterBreaks({ workMs: 20_000 });
-    expect([closed?.code, engine.state.failovers]).toEqual(['gave-up', 4]);
+    expect([closed?.code, engine.state.failovers]).toEqual(['gave-up', 5]);
     expect(engine.problem).toMatch(/4 of those servers kept running.*check the network/);
   });
 });

@@ -1,5 +1,6 @@
 import type { Timer } from '../../port/host.ts';
 import type { SessionElement } from '../search/element-connection.ts';
+import type { OnListed, SelectedElement } from '../search/element-selector.ts';
 import { otherServerTimeoutMs, PoisonRule } from './poison-rule.ts';
 import type { LossCounts } from './poison-rule.ts';
 import { probeServer } from './server-probe.ts';
@@ -9,8 +10,10 @@ import type { ProbeOptions } from './server-probe.ts';
 export const streamProgressMs = 1_000;
 /** A list that comes later after a loss may name the replacement of the lost server, which has not outlived that loss. */
 const witnessTimeoutMs = 250;
-/** A server that has kept running, and still answers only this long after its loss, was out of reach. */
+/** A running server that does not answer within this time is out of reach. */
 const outageMs = 3_000;
+/** So many servers are asked, to tell an outage of the registrars from one of the client's network. */
+const maxAskedServers = 4;
 
 const nobody: ReadonlySet<number> = new Set();
 
@@ -47,9 +50,9 @@ interface DoubtfulLoss extends Doubt {
 export interface QuarantineOwner {
   /** The pause is over. The work may go to any server but the spared one. */
   onPauseEnded(): void;
-  /** No server other than the spared one has taken the work in time, so it fails with `gave-up`. */
+  /** The work fails with `gave-up`: only the spared server is left, or the loss that has reached the limit was no outage. */
   onNoOtherServer(): void;
-  /** In place of that: the work may take the spared server, or the pool is simply down or out of reach. The usual waiting applies. */
+  /** In place of that: the work may take the spared server, or the pool is simply down, full or out of reach. The usual waiting applies. */
   onWaitEnded?(): void;
 }
 
@@ -60,17 +63,20 @@ export interface QuarantineOwner {
  * server, also after a drain, and never sends the work to the spared one. Lost servers are not excluded, since only the connection to them
  * may have broken.
  *
- * A lost server has survived if it says that it has been running without a stall since before it got the work. One that has restarted, or
- * that the work has blocked, cannot say so. Such a loss is taken back if the network was down, or if the work has made progress there.
- * Otherwise it still counts, so that work ends whose connection always breaks, but it is no reason to spare a server.
+ * A loss is taken back in three cases:
+ * - Neither a registrar nor a server answers, so the client's own network is down.
+ * - The lost server was only out of reach: it answers late, and says that it has been running without a stall since before it got the
+ *   work. One that has restarted, or that the work has blocked, cannot say so.
+ * - It says so at once, and the work has made progress there. Without progress the loss still counts, so that work ends whose connection
+ *   always breaks, but it is no reason to spare a server.
  */
 export class Quarantine {
   /** Report losses to the quarantine, and progress to the rule. */
   readonly rule: PoisonRule;
   readonly #options: QuarantineOptions;
   #pauseEndsAtMs = -Infinity;
-  /** The lookup for the servers that were running at the last loss. */
-  #witnessLookup: Timer | undefined;
+  /** The lookup, the probes and the timer that examine the last loss. */
+  readonly #review: Timer[] = [];
   readonly #doubtful = new Set<DoubtfulLoss>();
   #survivedCount = 0;
 
@@ -95,16 +101,15 @@ export class Quarantine {
     const runningIds = selector.rankingOf?.(poolHandle)?.known ?? nobody;
     const servers = kind === 'crash' ? { lostId: elementId, runningIds } : undefined;
     this.#pauseEndsAtMs = host.nowMs() + rule.onLoss({ serverName, servers });
-    this.#witnessLookup?.cancel();
     this.stop();
-    if (rule.isExhausted) return;
     if (rule.recent <= 1) {
       this.#doubtful.clear();
       this.#survivedCount = 0;
     }
     if (rule.recent === 0) return;
-    if (kind === 'crash') this.#lookUpWitnesses();
-    if (doubt !== undefined) this.#doubtful.add({ ...doubt, serverName, lostAtMs: host.nowMs() });
+    const doubtful = doubt && { ...doubt, serverName, lostAtMs: host.nowMs() };
+    if (doubtful !== undefined) this.#doubtful.add(doubtful);
+    if (kind === 'crash') this.#lookUpWitnesses(doubtful);
     for (const loss of this.#doubtful) this.#ask(loss);
   }
 
@@ -120,24 +125,29 @@ export class Quarantine {
    */
   hold(owner: QuarantineOwner): Timer {
     const { host } = this.#options;
+    const { rule } = this;
     const steps: Timer[] = [];
     let isCancelled = false;
-    const chooseAfter = (delayMs: number, onChosen: (listed: readonly number[]) => void): void => {
+    const chooseAfter = (delayMs: number, onChosen: OnListed): void => {
       const choose = (): void =>
-        void steps.push(this.#chooseSpared((listed) => isCancelled || onChosen(listed)));
+        void steps.push(this.#chooseSpared((...answer) => isCancelled || onChosen(...answer)));
       steps.push(host.setTimer(delayMs, choose));
     };
-    const onTimeout = (listed: readonly number[]): void => {
-      if (this.rule.mayTakeSpared) this.rule.releaseSpared();
-      if (this.rule.spared === undefined) owner.onWaitEnded?.();
-      else if (this.#mayBeCutOff(listed)) {
-        chooseAfter(otherServerTimeoutMs, onTimeout);
-        owner.onWaitEnded?.();
-      } else owner.onNoOtherServer();
+    const onTimeout: OnListed = (listed, isCached = false) => {
+      if (rule.mayTakeSpared) rule.releaseSpared();
+      if (rule.spared !== undefined && listed.length === 1 && !isCached) return owner.onNoOtherServer();
+      if (rule.spared !== undefined) chooseAfter(otherServerTimeoutMs, onTimeout);
+      owner.onWaitEnded?.();
     };
-    chooseAfter(Math.max(0, this.#pauseEndsAtMs - host.nowMs()), () => {
-      if (this.rule.spared !== undefined) chooseAfter(otherServerTimeoutMs, onTimeout);
+    const onPauseEnded = (): void => {
+      if (rule.isExhausted) return owner.onNoOtherServer();
+      if (rule.spared !== undefined) chooseAfter(otherServerTimeoutMs, onTimeout);
       owner.onPauseEnded();
+    };
+    chooseAfter(Math.max(0, this.#pauseEndsAtMs - host.nowMs()), (_listed, isCached = false) => {
+      const mayBeTakenBack = rule.isExhausted && isCached;
+      if (mayBeTakenBack) chooseAfter(outageMs, onPauseEnded);
+      else onPauseEnded();
     });
     return {
       cancel: () => {
@@ -149,55 +159,73 @@ export class Quarantine {
 
   /** Cancels the probes. The next loss starts them again. */
   stop(): void {
+    for (const step of this.#review.splice(0)) step.cancel();
     for (const { probe } of this.#doubtful) probe?.cancel();
   }
 
-  /** Registrars soon remove a dead server. One that is still listed may be running, behind a network that is down. */
-  #mayBeCutOff(listed: readonly number[]): boolean {
-    const last = [...this.#doubtful].at(-1);
-    return last !== undefined && listed.includes(last.element.elementId);
-  }
-
   #ask(loss: DoubtfulLoss): void {
+    const { host } = this.#options;
     loss.probe?.cancel();
     loss.probe = probeServer(this.#options, loss.element, (steadySinceMs) => {
       this.#doubtful.delete(loss);
-      if (steadySinceMs <= loss.givenAtMs) this.#onSurvived(loss);
+      if (steadySinceMs > loss.givenAtMs) return;
+      const wasOutOfReach = host.nowMs() - loss.lostAtMs >= outageMs;
+      if (wasOutOfReach || (loss.hasProgressed && loss.hasTimedOut !== true)) this.#takeBack(loss);
+      else if (loss.hasTimedOut !== true) {
+        this.#survivedCount++;
+        this.rule.onSurvived(loss.element.elementId);
+      }
     });
   }
 
-  #onSurvived({ element, serverName, lostAtMs, hasProgressed, hasTimedOut }: DoubtfulLoss): void {
-    const wasOutage = this.#options.host.nowMs() - lostAtMs >= outageMs;
-    if (hasTimedOut === true && !wasOutage) return;
-    if (wasOutage || hasProgressed) this.rule.takeBack(serverName);
-    else this.#survivedCount++;
+  #takeBack({ serverName, element, probe }: DoubtfulLoss): void {
+    probe?.cancel();
+    this.rule.takeBack(serverName);
     this.rule.onSurvived(element.elementId);
   }
 
   /** The cache may be old, or have only a part of the pool. All work that a client loses at one server shares one request to the registrar. */
-  #lookUpWitnesses(): void {
+  #lookUpWitnesses(loss: DoubtfulLoss | undefined): void {
     const { host } = this.#options;
     const untilMs = host.nowMs() + witnessTimeoutMs;
-    this.#witnessLookup = this.#list((listed) => {
-      if (host.nowMs() <= untilMs) this.rule.onRunning(new Set(listed));
+    const lookup = this.#list((listed, isCached = false) => {
+      if (host.nowMs() <= untilMs) this.rule.onRunning(new Set(idsOf(listed)));
+      if (isCached && loss !== undefined) this.#testNetwork(loss, listed);
     });
+    this.#review.push(lookup);
   }
 
-  #chooseSpared(onChosen: (listed: readonly number[]) => void): Timer {
+  /** No registrar has answered. Takes the loss back, unless a server does. */
+  #testNetwork(loss: DoubtfulLoss, known: readonly SelectedElement[]): void {
+    const verdict = this.#options.host.setTimer(outageMs, () => {
+      if (this.#doubtful.delete(loss)) this.#takeBack(loss);
+    });
+    this.#review.push(verdict);
+    for (const { elementId, userTransport: transport } of known.slice(0, maxAskedServers)) {
+      if (transport.protocol === 'sctp' || transport.protocol === 'tcp')
+        this.#review.push(probeServer(this.#options, { elementId, transport }, () => verdict.cancel()));
+    }
+  }
+
+  #chooseSpared(onChosen: OnListed): Timer {
     const { selector, poolHandle } = this.#options;
-    return this.#list((listed) => {
-      this.rule.chooseSpared(listed, selector.rankingOf?.(poolHandle)?.avoided ?? nobody);
-      onChosen(listed);
+    return this.#list((listed, isCached) => {
+      this.rule.chooseSpared(idsOf(listed), selector.rankingOf?.(poolHandle)?.avoided);
+      onChosen(listed, isCached);
     });
   }
 
-  #list(onListed: (elementIds: readonly number[]) => void): Timer {
+  #list(onListed: OnListed): Timer {
     const { selector, poolHandle } = this.#options;
     if (selector.listAll !== undefined && this.rule.hasLostServers)
-      return selector.listAll(poolHandle, (elements) => onListed(elements.map(({ elementId }) => elementId)));
+      return selector.listAll(poolHandle, onListed);
     onListed([]);
     return { cancel: () => undefined };
   }
+}
+
+function idsOf(elements: readonly SelectedElement[]): number[] {
+  return elements.map(({ elementId }) => elementId);
 }
 
 /** For the error of work that gives up. */

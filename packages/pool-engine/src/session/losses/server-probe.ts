@@ -21,7 +21,7 @@ export interface ProbeOptions extends Pick<
   readonly hasCommits: boolean;
 }
 
-/** @param steadySinceMs the server has been running without a stall at least since then */
+/** @param steadySinceMs the server has been running without a stall at least since then; Infinity if another server has its address */
 type Listener = (steadySinceMs: number) => void;
 
 /** For each pool user, by pool and server: the probes that have not begun. A later loss needs a later answer. */
@@ -29,7 +29,7 @@ const gathering = new WeakMap<ElementSelector, Map<string, ServerProbe>>();
 
 /**
  * Asks a server that seems lost since when it has been running, over a connection that ends with the Welcome.
- * @param onAnswer not called if the server does not answer, or does not say, as RSPLIB's
+ * @param onAnswer not called if the server does not answer, as RSPLIB's
  */
 export function probeServer(options: ProbeOptions, element: SessionElement, onAnswer: Listener): Timer {
   const probes = gathering.get(options.selector) ?? new Map<string, ServerProbe>();
@@ -97,8 +97,8 @@ class ServerProbe {
     if (notice?.type !== 'welcome') return;
     const listeners = [...this.#listeners];
     this.#end();
-    if (notice.elementId !== this.#element.elementId || notice.steadyMs === undefined) return;
-    const steadySinceMs = this.#options.host.nowMs() - notice.steadyMs;
+    const steadyMs = notice.elementId === this.#element.elementId ? notice.steadyMs : undefined;
+    const steadySinceMs = steadyMs === undefined ? Infinity : this.#options.host.nowMs() - steadyMs;
     for (const listener of listeners) listener(steadySinceMs);
   }
 

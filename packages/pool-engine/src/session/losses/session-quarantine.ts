@@ -50,6 +50,7 @@ export class SessionQuarantine {
   #hold: Hold | undefined;
   #pauseEndedAtMs = -Infinity;
   #work = '';
+  #isLastLossDoubtful = false;
   #timeoutsInARow = 0;
   #searchTimer: Timer | undefined;
 
@@ -64,8 +65,10 @@ export class SessionQuarantine {
     return this.#quarantine?.rule.recent ?? 0;
   }
 
+  /** Whether the work has to be given up now. If the last loss may be an outage, {@link searchAfter} finds that out first. */
   get isExhausted(): boolean {
-    return this.#quarantine?.rule.isExhausted === true;
+    const rule = this.#quarantine?.rule;
+    return rule?.isExhausted === true && !(rule.isSuspect && this.#isLastLossDoubtful);
   }
 
   get spared(): number | undefined {
@@ -114,6 +117,7 @@ export class SessionQuarantine {
   onLoss({ work, ...loss }: SessionLoss): void {
     this.#endHold();
     this.#work = work;
+    this.#isLastLossDoubtful = loss.doubt !== undefined;
     this.#quarantine ??= new Quarantine({ ...this.#options, hasCommits: true });
     this.#quarantine.onLoss({ ...loss, serverName: idText(loss.elementId) });
     this.#options.onLoss();
@@ -129,7 +133,7 @@ export class SessionQuarantine {
     const { spared } = this;
     const survivedCount = this.#quarantine?.survivedCount ?? 0;
     const limit =
-      this.isExhausted || spared === undefined
+      this.#quarantine?.rule.isExhausted === true || spared === undefined
         ? `${this.#failuresText} (maxDeliveryAttempts)`
         : `${this.#failuresText}. Server ${idText(spared)} is spared, and no other has taken it within ${otherServerTimeoutMs} ms`;
     const reason = survivedCount === 0 ? limit : `${limit}; ${survivedText(survivedCount)}`;

@@ -47,6 +47,9 @@ export interface SelectOptions {
   readonly onEmptyPool?: (reason: SelectionFailure) => void;
 }
 
+/** @param isCached true if no registrar has answered */
+export type OnListed = (elements: readonly SelectedElement[], isCached?: boolean) => void;
+
 /** What a session needs from a pool user. */
 export interface ElementSelector {
   /** True if only some elements of the pool will do: a business card may name any of them. */
@@ -60,7 +63,7 @@ export interface ElementSelector {
    * Asks a registrar for all elements of a pool. If none answers, the known ones will do; with none known, it waits.
    * @param onResult called once unless cancelled, perhaps inside this call
    */
-  listAll?(poolHandle: PoolHandle, onResult: (elements: readonly SelectedElement[]) => void): Timer;
+  listAll?(poolHandle: PoolHandle, onResult: OnListed): Timer;
   /** Undefined for a pool that was not resolved. */
   rankingOf?(poolHandle: PoolHandle): Ranking | undefined;
   /** Resolves an unknown pool in advance, for later selections (RFC 5352 section 3.9, BC1). */
