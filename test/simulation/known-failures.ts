@@ -44,6 +44,12 @@ const knownFailures: readonly KnownFailures[] = [
     seeds: { 47: goodput },
   },
   {
+    worlds: 'commits',
+    cause:
+      "A client's outage ends less than a second after it is noticed, and the lost server crashes in that time. So the outage counts as a crash.",
+    seeds: { 337: 'advancing-jobs-finish' },
+  },
+  {
     worlds: 'poison call that records a step at each server',
     cause: sharedPause,
     seeds: { 4: 'innocent work fails: subscription gave-up' },
