@@ -52,6 +52,27 @@ describe("when 'serve' returns", () => {
     expect([session.state.failovers, [...warnings]]).toEqual([0, []]);
   });
 
+  test('a loop that races with the job ends without an error', async () => {
+    const { open, warnings } = await startCommitPool({
+      serve: (served) => Promise.race([join(served), count(served)]),
+    });
+    expect([await readAll(await open()), [...warnings]]).toEqual(['12345', []]);
+  });
+
+  test.each(['session', 'user'] as const)(
+    "and not before: a close of the %s makes the client's loop throw",
+    async (what) => {
+      const { open, user } = await startCommitPool({
+        serve: (served) => count(served, () => once(served, 'end')),
+      });
+      const session = await open();
+      const reading = expect(readAll(session)).rejects.toThrow(/\[closed].*results may be missing/);
+      await until(() => session.state.messagesReceived > 0);
+      await { session, user }[what].close();
+      await reading;
+    },
+  );
+
   test('a client may take longer than the close timeout to read a full queue', async () => {
     const hasReturned = deferred();
     const { open } = await startCommitPool({

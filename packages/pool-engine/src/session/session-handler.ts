@@ -81,8 +81,8 @@ export interface SessionClosed {
   readonly code: SessionEnd;
   /** With the code 'session-failed': what the server has passed to `fail`. */
   readonly failure?: SessionFailure;
-  /** With the code 'closed': the server has completed the session, because its `serve` has returned. */
-  readonly isComplete?: true;
+  /** True if `serve` has returned, and so has completed the session. False if it has not, but has sent a result with a checkpoint. */
+  readonly isComplete?: boolean;
   /**
    * Messages that were accepted for sending but not delivered, as far as the session knows; oldest first. With `resend: false`, those that
    * a failover has listed are left out.

@@ -15,7 +15,13 @@ import { SessionAdmission } from './admission/session-admission.ts';
 import { Batches } from './batches.ts';
 import { checkedCommitOptions } from './commit-options.ts';
 import { CommitOrder } from './commit-order.ts';
-import { finalFailureOf, isClosedError, oldClientFailures, returnedText } from './serve-ends.ts';
+import {
+  finalFailureOf,
+  interruptedText,
+  isClosedError,
+  oldClientFailures,
+  returnedText,
+} from './serve-ends.ts';
 import type { ServeState } from './serve-ends.ts';
 import type {
   BatchOptions,
@@ -406,7 +412,7 @@ export class CommitServing implements ServingMode {
   #endLoop(reason: ServedSessionEndReason): void {
     this.#endReason = reason;
     if (reason !== 'closed') {
-      const text = this.#serveState === 'returned' ? returnedText : `the session is over: ${reason}`;
+      const text = this.#serveState === 'returned' ? returnedText : interruptedText(reason);
       this.#loopError ??= new RSerPoolError(ErrorCode.closed, text);
     }
     this.#droppedCount += this.inbox.unreadCount;

@@ -431,7 +431,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
     return this.#sessions;
   }
 
-  /** How often a server has failed while it had work of one of its sessions. Export it as a counter: a job that advances never gives up. */
+  /** How often a server, or the network to it, has failed while it had work of one of its sessions. Export it as a counter: a job that advances never gives up. */
   get lossCount(): number {
     return this.#lossCount;
   }

@@ -85,6 +85,11 @@ export function sessionComplete(what: string): RSerPoolError {
   return new RSerPoolError(ErrorCode.closed, text);
 }
 
+export function jobUnfinished(what: string): RSerPoolError {
+  const text = `${what}: the session was closed before its server had completed it, so results may be missing`;
+  return new RSerPoolError(ErrorCode.closed, text);
+}
+
 /** The server's code is not the error's, so that it cannot be mistaken for one of the library, such as `timeout`. */
 function sessionFailed(what: string, failure: SessionFailure): RSerPoolError {
   const text = `${what}: the server has ended the session with '${printable(failure.code)}': ${printable(failure.message)}`;

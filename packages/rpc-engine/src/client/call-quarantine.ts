@@ -86,7 +86,7 @@ export class CallQuarantine implements ServerWaiter {
         this.#session.pump();
       },
       onWaitEnded: () => this.#releaseTimeouts(),
-      onNoOtherServer: () => call.giveUp(noOtherServer(call.order.method)),
+      onNoOtherServer: () => call.giveUp(noOtherServer(call.order.method, suspicion.rule.total === 0)),
     });
     const hold: Hold = { call, timer, phase: 'pausing' };
     this.#hold = hold;

@@ -26,7 +26,11 @@ export function tooManyLosses(method: string, survivedCount: number): CallFailur
   return { code: callFailures.gaveUp, message };
 }
 
-export function noOtherServer(method: string): CallFailure {
-  const message = `${method}: the call may be killing its servers, so it is kept off one that has survived, and no other has taken it within ${otherServerTimeoutMs} ms. Check the logs of the lost servers, that they are restarted, and the network to them.`;
+/** @param isRepeat whether only an earlier call has lost servers */
+export function noOtherServer(method: string, isRepeat: boolean): CallFailure {
+  const suspicion = isRepeat
+    ? 'a call with the same key or input has lost two servers within the last minute'
+    : 'the call may be killing its servers';
+  const message = `${method}: ${suspicion}, so it is kept off one that has survived, and no other has taken it within ${otherServerTimeoutMs} ms. Check the logs of the lost servers, that they are restarted, and the network to them.`;
   return { code: callFailures.gaveUp, message };
 }

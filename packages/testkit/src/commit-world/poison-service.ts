@@ -26,6 +26,8 @@ export interface Order {
   readonly state?: {
     readonly job?: Job;
     readonly crashesRestore?: boolean;
+    /** Each server sends a message when it has restored the state. */
+    readonly greets?: boolean;
     /** Each server adds this to the count of restores, and saves the result at once. */
     readonly restores?: { readonly count: number; readonly increment: number };
   };
@@ -81,6 +83,7 @@ class OrderServer {
         onNewSession: () => this.#continueWith({}),
         onState: (bytes) => {
           const state = decode(bytes) as State;
+          if (state.greets === true) this.engine.send({ payloadProtocolId: 0, streamId: 0, data: bytes });
           if (state.restores !== undefined) {
             const { count, increment } = state.restores;
             this.engine.checkpoint(

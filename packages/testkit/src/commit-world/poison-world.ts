@@ -42,6 +42,9 @@ export const poisons = {
       },
     },
   ],
+  'a job, after a greeting of each server': [
+    { state: { greets: true, job: { stepsLeft: 1, stepMs: 50, failure: { kind: 'crash', at: 1 } } } },
+  ],
   'a job beside a waiting loop': job({ kind: 'crash', at: 5 }, { isBackground: true }),
   'a state, when it is restored': [{ state: { crashesRestore: true } }],
 } as const satisfies Record<string, readonly Order[]>;

@@ -100,7 +100,7 @@ describe('a job that advances', () => {
     clock.runFor(300_000);
     expect([session.closed, session.finishedJobCount, pool.crashCount]).toEqual([undefined, 1, 19]);
     expect(warnings('servers lost during session')).toHaveLength(18);
-    expect(warnings('servers lost during session').at(-1)).toMatch(/still advances, but has lost 19 servers/);
+    expect(warnings('servers lost during session').at(-1)).toMatch(/has advanced, but has lost 19 servers/);
   });
 
   test('gives up five servers after it has got stuck', () => {

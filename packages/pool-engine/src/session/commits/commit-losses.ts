@@ -29,6 +29,8 @@ interface Visit {
   activity: Activity;
   wasIdle: boolean;
   hasCommitted: boolean;
+  /** The messages that the server has sent, other than replies. */
+  resultCount: number;
   /** Whether the server has shown that it is past the work of the earlier losses. */
   hasMovedOn: boolean;
   /** 'lasting' once the state or the log has advanced after {@link replayMs}. */
@@ -83,6 +85,7 @@ export class CommitLosses {
       activity: hasState ? 'busy' : 'new',
       wasIdle: false,
       hasCommitted: false,
+      resultCount: 0,
       hasMovedOn: false,
       progress: 'none',
     };
@@ -117,9 +120,12 @@ export class CommitLosses {
     if (!this.#mayBeReplay(visit)) this.#quarantine.onProgress('state');
   }
 
-  /** With an uncommitted message at the server, that message is the work, and output says nothing of it. */
+  /** Output says nothing of an uncommitted message. Nor does a greeting, which each server may send before it crashes. */
   onResult(): void {
-    if (this.#log.sentCount === 0) this.#quarantine.onProgress('output');
+    const visit = this.#visit;
+    if (visit === undefined) return;
+    const isGreeting = ++visit.resultCount === 1 && this.#host.nowMs() - visit.beganAtMs < replayMs;
+    if (this.#log.sentCount === 0 && !isGreeting) this.#quarantine.onProgress('output');
   }
 
   /** A message that belongs to no commit. */

@@ -118,8 +118,8 @@ export class CommitSessionEngine {
   #problem: string | undefined;
   /** Defined once a server has ended the session for good. */
   #failure: SessionFailure | undefined;
-  /** Whether a server has finished the session. */
-  #isComplete = false;
+  /** Undefined until a result has come with a checkpoint, or a server has finished the session. */
+  #isComplete: boolean | undefined;
   /** How the session lost its server. Undefined once it has the next one. */
   #departure: LinkEnd | undefined;
   /** The last end of a link that has counted as a loss. */
@@ -436,6 +436,7 @@ export class CommitSessionEngine {
     this.#losses.onCheckpoint();
     if (isUnchanged !== true) this.#losses.onProgress();
     if (result !== undefined) {
+      this.#isComplete ??= false;
       this.#losses.onResult();
       this.#countReceived(result);
       this.#handler.onMessage(result, before);
@@ -685,7 +686,10 @@ export class CommitSessionEngine {
     this.#search.end();
     this.#closeWatchdog?.stop();
     const failure = this.#failure;
-    const how = { ...(failure && { failure }), ...(this.#isComplete && { isComplete: true as const }) };
+    const how = {
+      ...(failure && { failure }),
+      ...(this.#isComplete !== undefined && { isComplete: this.#isComplete }),
+    };
     this.#handler.onClosed({ code, undelivered: this.#log.takeUndelivered(), ...how });
   }
 }

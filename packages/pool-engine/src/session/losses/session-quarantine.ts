@@ -158,9 +158,7 @@ export class SessionQuarantine {
   /** The work is gone while the session waits, so it may go to any server at once. */
   release(): void {
     this.startAgain();
-    if (this.#owner.hasServer()) return;
-    this.#search.stop();
-    this.#searchIn(0);
+    if (!this.#owner.hasServer()) this.#searchAtOnce();
   }
 
   /** No callback follows. */
@@ -173,7 +171,7 @@ export class SessionQuarantine {
   get #failuresText(): string {
     const rule = this.#quarantine?.rule;
     if (rule?.isSuspect === true && rule.recent === 1)
-      return `${this.#work} still advances, but has lost ${rule.total} servers (the last was ${this.#serverNames.at(-1)})`;
+      return `${this.#work} has advanced, but has lost ${rule.total} servers (the last was ${this.#serverNames.at(-1)})`;
     const count = this.lossCount === 1 ? '1 server' : `${this.lossCount} servers in a row`;
     return `${this.#work} has failed at ${count} (${this.#serverNames.join(', ')})`;
   }
@@ -189,6 +187,9 @@ export class SessionQuarantine {
         hold.phase = 'searching';
         this.#pauseEndedAtMs = this.#options.host.nowMs();
         this.#search.start();
+      },
+      onWaitEnded: () => {
+        if (this.spared === undefined && !this.#owner.hasServer()) this.#searchAtOnce();
       },
       onNoOtherServer: () => {
         hold.phase = 'overdue';
@@ -208,6 +209,11 @@ export class SessionQuarantine {
     const { host, retryDelayMs } = this.#options;
     const delayMs = Math.min(maxBackOffMs, backOffMs(retryDelayMs, this.#timeoutsInARow - 1));
     this.#searchIn(withJitterMs(delayMs, host));
+  }
+
+  #searchAtOnce(): void {
+    this.#search.stop();
+    this.#searchIn(0);
   }
 
   #searchIn(delayMs: number): void {
