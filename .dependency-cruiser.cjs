@@ -26,6 +26,7 @@ const layers = {
 
 /** Single files that a package may import from outside its layers. Those who import that package may do so too. */
 const bridges = {
+  wire: '^packages/runtime/src/address-text\\.ts$',
   'live-page': '^packages/testkit/src/mixed-world/run-mixed-world\\.ts$',
   simulator: '^packages/gateway/src/engines/balancer\\.ts$',
   operations:
@@ -55,7 +56,7 @@ function layerRule(name) {
 }
 
 /** These import nothing, so engines may use them. */
-const pureRuntime = '^packages/runtime/src/(quantities|private-addresses)\\.ts$';
+const pureRuntime = '^packages/runtime/src/(quantities|address-text|private-addresses)\\.ts$';
 
 const engineFolders = [
   '^packages/(wire|pool-engine|rpc-engine|capture|virtual-network)/src/',

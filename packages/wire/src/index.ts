@@ -6,7 +6,7 @@ export type { Deviations, Profile } from './deviations.ts';
 export { WireEncodeError } from './wire-error.ts';
 export type { DecodeResult, WireEncodeErrorCode, WireError } from './wire-error.ts';
 export * from './limits.ts';
-export { formatIpv6, isIpv4Mapped, parseIpv4, parseIpv6 } from './parameters/address-text.ts';
+export { formatIpv6, isIpv4Mapped, parseIpv4, parseIpv6 } from '@rserpool/runtime/address-text';
 export { descriptionSizeBytes, hasLabels, labelsProblem, selectorText } from './parameters/labels.ts';
 export type { ElementDescription, Labels, LabelSelector, ServiceState } from './parameters/labels.ts';
 export { isPlainName } from './parameters/text-parameter.ts';
@@ -21,13 +21,11 @@ export {
   policyValues,
 } from './parameters/policy-table.ts';
 export type { Policy, PolicyName, PolicyNumbers } from './parameters/policy-table.ts';
-export { poolElementSizeBytes } from './parameters/pool-element.ts';
 export type { PoolElementParameter } from './parameters/pool-element.ts';
 export {
   poolHandle,
   poolHandleBytes,
   poolHandleFromBytes,
-  poolHandleSizeBytes,
   poolHandleText,
 } from './parameters/pool-handle.ts';
 export type { PoolHandle } from './parameters/pool-handle.ts';

@@ -29,9 +29,4 @@ export class LostChunks {
   removeFirst(): void {
     this.#first += 1;
   }
-
-  clear(): void {
-    this.#chunks = [];
-    this.#first = 0;
-  }
 }

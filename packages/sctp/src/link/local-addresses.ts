@@ -1,4 +1,4 @@
-import { canonicalAddress, isLoopback } from '../port/address-scope.ts';
+import { canonicalAddress, isLoopback, isWildcard } from '../port/address-scope.ts';
 import { SctpError } from '../sctp-error.ts';
 import { machine } from './machine.ts';
 
@@ -31,11 +31,6 @@ export function localAddressesOf(wanted: readonly string[]): readonly LocalAddre
       `addresses: no interface of this machine has one for ${wanted.join(', ') || 'an empty list'}`,
     );
   return [...found.values()];
-}
-
-/** Whether it means all addresses of the machine. */
-export function isWildcard(address: string): boolean {
-  return address === '0.0.0.0' || address === '::';
 }
 
 /** Whether a wildcard includes this address. */

@@ -1,4 +1,4 @@
-import { canonicalAddress, isLoopback } from '../port/address-scope.ts';
+import { canonicalAddress, isLoopback, isWildcard } from '../port/address-scope.ts';
 import type { Fragmentation, PathAddress, ProcessWatch, Routes } from '../port/packet-link.ts';
 import type { SctpHost } from '../port/sctp-host.ts';
 import { commonHeaderBytes } from '../packet/packet-layout.ts';
@@ -6,7 +6,7 @@ import { SctpError } from '../sctp-error.ts';
 import { limitedErrorLog } from './limited-error-log.ts';
 import { LifelineListener } from './lifeline.ts';
 import { lifelineNote, lifelinePortOf, noteOf } from './link-note.ts';
-import { isWildcard, localAddressesOf, standsFor } from './local-addresses.ts';
+import { localAddressesOf, standsFor } from './local-addresses.ts';
 import type { LocalAddress } from './local-addresses.ts';
 import { anyDynamicPort, machine } from './machine.ts';
 import { checkMtu, commonMtusBytes, maxPacketBytes } from './packet-size.ts';

@@ -1,4 +1,4 @@
-import { formatIpv6, isIpv4Mapped, parseIpv4, parseIpv6 } from './address-text.ts';
+import { formatIpv6, isIpv4Mapped, parseIpv4, parseIpv6 } from '@rserpool/runtime/address-text';
 import type { ParameterReader } from './parameter-reader.ts';
 import { ParameterType } from './parameter-type.ts';
 import { type Parameter, encodeParameters, encodeUint16List, encodeUint32 } from './parameter.ts';

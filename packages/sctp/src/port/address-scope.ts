@@ -1,4 +1,4 @@
-import { formatIpv6, isIpv4Mapped, parseIpv4, parseIpv6 } from '../parameters/address-text.ts';
+import { formatIpv6, isIpv4Mapped, parseIpv4, parseIpv6 } from '@rserpool/runtime/address-text';
 import { SctpError } from '../sctp-error.ts';
 import type { PacketLink } from './packet-link.ts';
 
@@ -130,4 +130,9 @@ export function withoutOwn(
   const others = peerAddresses.filter((address) => !isOwn(address));
   const isHere = source === undefined ? others.length === 0 : isOwn(source);
   return isHere ? peerAddresses : others;
+}
+
+/** Whether it means all addresses of the machine. */
+export function isWildcard(address: string): boolean {
+  return address === '0.0.0.0' || address === '::';
 }

@@ -1,7 +1,7 @@
 import { isIPv4, isIPv6 } from 'node:net';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseIpv4, parseIpv6 } from '../../src/parameters/address-text.ts';
+import { parseIpv4, parseIpv6 } from '@rserpool/runtime/address-text';
 import { addressParameter, encodeAddresses } from '../../src/parameters/addresses.ts';
 import { ipv6Text } from '../support/arbitraries.ts';
 import { hex, hexText } from '../support/hex.ts';

@@ -1,6 +1,6 @@
 import { WireEncodeError } from '../wire-error.ts';
 import { maxAddressesPerTransport } from '../limits.ts';
-import { formatIpv6, isIpv4Mapped, parseIpv4, parseIpv6 } from './address-text.ts';
+import { formatIpv6, isIpv4Mapped, parseIpv4, parseIpv6 } from '@rserpool/runtime/address-text';
 import { CauseCode } from './operation-error.ts';
 import type { ParameterReader } from './parameter-reader.ts';
 import { ParameterType } from './parameter-type.ts';

@@ -1,10 +1,8 @@
-import type { Profile } from '../deviations.ts';
 import { descriptionParameter } from './labels.ts';
 import type { ElementDescription } from './labels.ts';
-import { paddedBytes } from './parameter-reader.ts';
 import type { ParameterReader } from './parameter-reader.ts';
 import { ParameterType } from './parameter-type.ts';
-import { ParameterWriter } from './parameter-writer.ts';
+import type { ParameterWriter } from './parameter-writer.ts';
 import { readPolicy, writePolicy } from './policy.ts';
 import type { Policy } from './policy-table.ts';
 import { RecentElements } from './recent-elements.ts';
@@ -104,18 +102,6 @@ export function writeElementValue(writer: ParameterWriter, element: PoolElementP
 
 /** By the unit of the life, the only difference between the profiles here. */
 const recentElements = { second: new RecentElements(), millisecond: new RecentElements() } as const;
-
-const sizing = new ParameterWriter();
-
-/**
- * Size of a Pool Element parameter with its padding.
- * @throws WireEncodeError if it cannot be encoded
- */
-export function poolElementSizeBytes(element: PoolElementParameter, profile: Profile): number {
-  sizing.start(profile);
-  writePoolElement(sizing, element);
-  return paddedBytes(sizing.length);
-}
 
 const infinite = 0xffff_ffff; // -1 as the RFC's signed number, and RSPLIB's largest number
 

@@ -2,7 +2,6 @@ import { ByteReader } from '../bytes/byte-reader.ts';
 import { textBytes, textFromBytes } from '../text.ts';
 import type { ParameterReader } from './parameter-reader.ts';
 import { ParameterType } from './parameter-type.ts';
-import { paddedBytes } from './parameter-reader.ts';
 import type { ParameterWriter } from './parameter-writer.ts';
 
 /*
@@ -59,11 +58,6 @@ export function writePoolHandle(writer: ParameterWriter, handle: PoolHandle): vo
   const start = writer.begin(ParameterType.poolHandle);
   writer.characters(handle);
   writer.end(start);
-}
-
-/** Size of a Pool Handle parameter with its padding. */
-export function poolHandleSizeBytes(handle: PoolHandle): number {
-  return paddedBytes(4 + handle.length);
 }
 
 function branded(characters: string): PoolHandle {

@@ -1,8 +1,6 @@
-import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { decodeAsap, encodeAsap, poolElementSizeBytes } from '../../src/index.ts';
+import { decodeAsap, encodeAsap } from '../../src/index.ts';
 import type { PoolElementParameter, Profile } from '../../src/index.ts';
-import { poolElement } from '../arbitraries/parameters.ts';
 import { message, parameter, patched } from '../build.ts';
 import {
   decodedElement,
@@ -117,21 +115,11 @@ describe('a registration life', () => {
   });
 
   test.each([-1, NaN, -Infinity])('of %d ms is not sent', (registrationLifeMs) => {
-    const sent: PoolElementParameter = { ...decodedElement, registrationLifeMs };
+    const sent: PoolElementParameter = { ...decodedElement, registrationLifeMs: registrationLifeMs * 1000 };
     for (const profile of ['rfc', 'rsplib'] as const) {
       expect(() =>
-        poolElementSizeBytes({ ...sent, registrationLifeMs: registrationLifeMs * 1000 }, profile),
+        encodeAsap({ type: 'registration', poolHandle: decodedHandle, element: sent }, profile),
       ).toThrow(expect.objectContaining({ code: 'bad-number' }));
     }
   });
-});
-
-test('the size of an element is what it adds to a message', async () => {
-  await fc.assert(
-    fc.property(poolElement('rfc'), (sized) => {
-      const card = { type: 'business-card', poolHandle: decodedHandle, elements: [sized] } as const;
-      const emptyBytes = 4 + 12;
-      expect(poolElementSizeBytes(sized, 'rfc')).toBe(encodeAsap(card, 'rfc').length - emptyBytes);
-    }),
-  );
 });

@@ -1,12 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import {
-  decodeAsap,
-  decodeEnrp,
-  encodeAsap,
-  poolHandle,
-  poolHandleFromBytes,
-  poolHandleSizeBytes,
-} from '../../src/index.ts';
+import { decodeAsap, decodeEnrp, encodeAsap, poolHandle, poolHandleFromBytes } from '../../src/index.ts';
 import { message, parameter, patched } from '../build.ts';
 import { checksum, cookie, elementId, handle, items } from '../samples.ts';
 import { testParameter } from './parameter-tables.ts';
@@ -99,16 +92,13 @@ testParameter({
 });
 
 describe('a pool handle', () => {
-  test.each(['', 'a', 'ab', 'abc', 'abcd', 'abcde'])(
-    "'%s' has the size that it adds to a message",
-    (text) => {
-      const bytes = encodeAsap(
-        { type: 'handle-resolution', subscribe: false, poolHandle: poolHandle(text) },
-        'rfc',
-      );
-      expect(poolHandleSizeBytes(poolHandle(text))).toBe(bytes.length - 4);
-    },
-  );
+  test.each(['', 'a', 'ab', 'abc', 'abcd', 'abcde'])("'%s' is padded to a multiple of 4 bytes", (text) => {
+    const bytes = encodeAsap(
+      { type: 'handle-resolution', subscribe: false, poolHandle: poolHandle(text) },
+      'rfc',
+    );
+    expect(bytes.length).toBe(8 + 4 * Math.ceil(text.length / 4));
+  });
 
   test('of 65,536 bytes is not encoded', () => {
     const name = poolHandleFromBytes(new Uint8Array(65_536));

@@ -8,7 +8,7 @@ import type { AsconfAckChunk, AsconfResponse } from '../../chunks/asconf-ack.ts'
 import { authSizeBytes } from '../../chunks/auth.ts';
 import { decodeAsconf, encodeAsconfRequest } from '../../chunks/asconf.ts';
 import type { AsconfChunk, AsconfRequest } from '../../chunks/asconf.ts';
-import { isUnicast } from '../../port/address-scope.ts';
+import { isUnicast, isWildcard } from '../../port/address-scope.ts';
 import type { PacketReader } from '../../packet/packet-reader.ts';
 import { encodeAddresses } from '../../parameters/addresses.ts';
 import { parameterHeaderBytes } from '../../parameters/parameter.ts';
@@ -189,10 +189,6 @@ const refusalCodes: Readonly<Record<AddressRefusal, RefusedRequestCode | undefin
   'too-many': 'operation-refused-due-to-resource-shortage',
   unreachable: undefined,
 };
-
-function isWildcard(address: string): boolean {
-  return address === '0.0.0.0' || address === '::';
-}
 
 function refusal(code: RefusedRequestCode, request: AsconfRequest): ErrorCause {
   return { code, request: encodeAsconfRequest(request) };
