@@ -18,10 +18,7 @@ export {
 export * from './transport-log.ts';
 export * from './transport-set.ts';
 export { SctpKernelTransport } from './sctp-kernel/sctp-kernel-transport.ts';
-export type { SctpKernelTransportOptions } from './sctp-kernel/sctp-kernel-transport.ts';
 export { SctpRawTransport } from './sctp-raw/sctp-raw-transport.ts';
-export type { SctpRawTransportOptions } from './sctp-raw/sctp-raw-transport.ts';
 export { ownStackParametersOf } from './sctp-udp/sctp-parameters.ts';
 export { SctpUdpTransport } from './sctp-udp/sctp-udp-transport.ts';
-export type { SctpUdpTransportOptions } from './sctp-udp/sctp-udp-transport.ts';
 export * from './udp-multicast/announce-group.ts';

@@ -58,6 +58,7 @@ export class UnacknowledgedMessages {
   }
 }
 
-function costBytes(message: Message): number {
+/** What a message counts against the limits on memory. */
+export function costBytes(message: Message): number {
   return message.data.length + messageOverheadBytes;
 }

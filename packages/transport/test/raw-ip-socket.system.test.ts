@@ -2,12 +2,13 @@ import { NodeHost, RawLink, SctpEndpoint } from '@rserpool/sctp';
 import type { AssociationHandler, ReceivedMessage } from '@rserpool/sctp';
 import { kernelAnswersSctp, lacks } from '@rserpool/testkit/needs';
 import { afterEach, describe, expect, it } from 'vitest';
+import { CLibrary } from '../src/linux/c-library.ts';
 import { RawIpSocket } from '../src/sctp-raw/raw-ip-socket.ts';
 
 /** The reason why this machine cannot run these tests. */
 async function missing(): Promise<string | undefined> {
   try {
-    (await RawIpSocket.open()).close();
+    RawIpSocket.openWith(await CLibrary.open()).close();
     return undefined;
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
@@ -21,7 +22,7 @@ afterEach(() => {
 });
 
 async function socket(): Promise<RawIpSocket> {
-  const opened = await RawIpSocket.open();
+  const opened = RawIpSocket.openWith(await CLibrary.open());
   open.push(() => opened.close());
   return opened;
 }

@@ -114,7 +114,6 @@ const constants: Readonly<Record<string, number>> = {
   SCTP_CANT_STR_ASSOC: sctp.associationChanges.indexOf('cannot-start'),
   SCTP_ADDR_CONFIRMED: sctp.addressChanges.indexOf('confirmed'),
   SCTP_UNCONFIRMED: sctp.pathStates.indexOf('unconfirmed'),
-  SCTP_SHUTDOWN_ACK_SENT: sctp.associationStates.indexOf('shutdown-ack-sent'),
   SPP_HB_ENABLE: sctp.PeerAddressFlag.heartbeatEnable,
   SPP_HB_DISABLE: sctp.PeerAddressFlag.heartbeatDisable,
   SPP_HB_DEMAND: sctp.PeerAddressFlag.heartbeatDemand,

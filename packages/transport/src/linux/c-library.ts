@@ -132,7 +132,6 @@ export const Errno = {
   brokenPipe: -constants.errno.EPIPE,
   notConnected: -constants.errno.ENOTCONN,
   inProgress: -constants.errno.EINPROGRESS,
-  messageSize: -constants.errno.EMSGSIZE,
   /** ESHUTDOWN, which Node.js does not define. */
   shutdown: -108,
 } as const;

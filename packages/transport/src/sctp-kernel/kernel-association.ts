@@ -127,10 +127,10 @@ export class KernelAssociation implements Association {
     return socket && roundTripTimeMs(socket, associationId, tickMs, rtoInitialMs);
   }
 
-  /** State and paths; undefined if the kernel has no such association. */
+  /** Undefined if the kernel has no such association. */
   status(): KernelStatus | undefined {
     const { socket, associationId = 0 } = this.#connection ?? {};
-    return socket && kernelStatus(socket, associationId, this.#options.tickMs);
+    return socket && kernelStatus(socket, associationId);
   }
 
   send(message: Message): boolean {

@@ -1,8 +1,8 @@
-import { messageOverheadBytes } from '@rserpool/pool-engine';
 import type { Message } from '@rserpool/pool-engine';
 import { nextTick, setImmediate, setTimeout } from '@rserpool/runtime';
 import type { TransportLimits } from '../limits.ts';
 import { Errno, systemErrorName } from '../linux/c-library.ts';
+import { costBytes } from '../unacknowledged-messages.ts';
 import type { KernelSocket } from './kernel-socket.ts';
 import { SctpFlag } from './sctp-structures.ts';
 
@@ -261,10 +261,6 @@ export class KernelSender {
     this.#closing = 'sent';
     this.#socket.end(this.#associationId, SctpFlag.endOfAssociation);
   }
-}
-
-function costBytes(message: Message): number {
-  return message.data.length + messageOverheadBytes;
 }
 
 /** Whether the association is shutting down or has ended. A notification of the kernel says why. */

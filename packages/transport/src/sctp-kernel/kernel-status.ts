@@ -1,22 +1,11 @@
-import type { AssociationState, PathState } from '@rserpool/sctp';
+import type { PathState } from '@rserpool/sctp';
 import type { IpAddress } from '@rserpool/wire';
 import { encodeSocketAddress } from '../linux/socket-address.ts';
 import type { KernelSocket } from './kernel-socket.ts';
-import {
-  SctpOption,
-  associationStates,
-  pathStates,
-  peerAddressInfoLayout,
-  statusLayout,
-} from './sctp-structures.ts';
+import { SctpOption, pathStates, peerAddressInfoLayout, statusLayout } from './sctp-structures.ts';
 
-/** The kernel's status of an association (RFC 6458 section 8.2.1). */
+/** The paths of an association, as the kernel sees them (RFC 6458 section 8.2.2). */
 export interface KernelStatus {
-  readonly state: AssociationState;
-  readonly peerWindowBytes: number;
-  readonly outboundStreams: number;
-  readonly inboundStreams: number;
-  readonly unacknowledgedChunks: number;
   readonly primaryAddress: IpAddress | undefined;
   readonly paths: readonly KernelPathStatus[];
 }
@@ -25,32 +14,16 @@ export interface KernelPathStatus {
   readonly address: IpAddress;
   /** 'potentially-failed' (RFC 7829) means that other paths are preferred, but this one is still used. */
   readonly state: PathState | 'potentially-failed';
-  /** The resolution is one tick of the kernel, which is 4 ms on Debian. Also 0 before the first measurement. */
-  readonly smoothedRoundTripTimeMs: number;
-  readonly rtoMs: number;
-  readonly congestionWindowBytes: number;
-  readonly mtuBytes: number;
 }
 
 /** @returns undefined if the association has ended */
-export function kernelStatus(
-  socket: KernelSocket,
-  associationId: number,
-  tickMs: number,
-): KernelStatus | undefined {
-  const status = readStatus(socket, associationId);
-  if (status === undefined) return undefined;
-  const state = associationStates[statusLayout.read(status, 'associationState')];
+export function kernelStatus(socket: KernelSocket, associationId: number): KernelStatus | undefined {
+  if (readStatus(socket, associationId) === undefined) return undefined;
   const addresses = socket.peerAddresses(associationId);
   return {
-    state: state === undefined || state === 'empty' ? 'closed' : state,
-    peerWindowBytes: statusLayout.read(status, 'peerWindowBytes'),
-    outboundStreams: statusLayout.read(status, 'outboundStreams'),
-    inboundStreams: statusLayout.read(status, 'inboundStreams'),
-    unacknowledgedChunks: statusLayout.read(status, 'unacknowledgedChunks'),
     primaryAddress: addresses[0]?.address,
     paths: addresses.flatMap(({ address, port }) =>
-      pathStatus(socket, associationId, address, encodeSocketAddress({ address, port }), tickMs),
+      pathStatus(socket, associationId, address, encodeSocketAddress({ address, port })),
     ),
   };
 }
@@ -85,20 +58,10 @@ function pathStatus(
   associationId: number,
   address: IpAddress,
   encoded: Uint8Array | undefined,
-  tickMs: number,
 ): KernelPathStatus[] {
   const request = peerAddressInfoLayout.encode({ associationId });
   request.set(encoded ?? [], peerAddressInfoLayout.offsets.address);
   const info = socket.getOption(SctpOption.peerAddressInfo, request);
   if (typeof info === 'number') return [];
-  return [
-    {
-      address,
-      state: pathStates[peerAddressInfoLayout.read(info, 'state')] ?? 'inactive',
-      smoothedRoundTripTimeMs: peerAddressInfoLayout.read(info, 'smoothedRoundTripTicks') * tickMs,
-      rtoMs: peerAddressInfoLayout.read(info, 'rtoMs'),
-      congestionWindowBytes: peerAddressInfoLayout.read(info, 'congestionWindowBytes'),
-      mtuBytes: peerAddressInfoLayout.read(info, 'mtuBytes'),
-    },
-  ];
+  return [{ address, state: pathStates[peerAddressInfoLayout.read(info, 'state')] ?? 'inactive' }];
 }

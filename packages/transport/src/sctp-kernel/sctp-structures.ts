@@ -63,17 +63,6 @@ export const addressChanges = [
   'potentially-failed',
 ] as const;
 export const pathStates = ['inactive', 'potentially-failed', 'active', 'unconfirmed'] as const;
-export const associationStates = [
-  'empty',
-  'closed',
-  'cookie-wait',
-  'cookie-echoed',
-  'established',
-  'shutdown-pending',
-  'shutdown-sent',
-  'shutdown-received',
-  'shutdown-ack-sent',
-] as const;
 
 /** Bits of peer address parameters. */
 export const PeerAddressFlag = { heartbeatEnable: 1, heartbeatDisable: 2, heartbeatDemand: 4 } as const;

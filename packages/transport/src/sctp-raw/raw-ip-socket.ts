@@ -1,7 +1,7 @@
 import { TransportError } from '@rserpool/pool-engine';
 import type { RawSocket } from '@rserpool/sctp';
 import { logSendError } from '../host-failures.ts';
-import { CLibrary, systemError, systemErrorName } from '../linux/c-library.ts';
+import { type CLibrary, systemError, systemErrorName } from '../linux/c-library.ts';
 import { MessageCalls } from '../linux/message-calls.ts';
 import type { ControlMessage, ReceivedBytes } from '../linux/message-calls.ts';
 import type { Readiness } from '../linux/readiness.ts';
@@ -72,12 +72,7 @@ export class RawIpSocket implements RawSocket {
     this.#ipv6 = ipv6;
   }
 
-  /** @throws TransportError unavailable without Linux or koffi, permission-denied without CAP_NET_RAW */
-  static async open(): Promise<RawIpSocket> {
-    return RawIpSocket.openWith(await CLibrary.open());
-  }
-
-  /** The same with a library that is already loaded. */
+  /** @throws TransportError permission-denied without CAP_NET_RAW */
   static openWith(library: CLibrary, log?: TransportLog): RawIpSocket {
     const ipv4 = library.socket(AddressFamily.ipv4, rawNonBlockingCloseOnExec, sctpProtocol);
     if (ipv4 < 0) {

@@ -1,7 +1,7 @@
-import { messageOverheadBytes } from '@rserpool/pool-engine';
 import type { Message, SharedPlaces } from '@rserpool/pool-engine';
 import type { DataFrame } from '@rserpool/wire';
 import type { TransportLimits } from '../limits.ts';
+import { costBytes } from '../unacknowledged-messages.ts';
 import type { Receipt } from './receipt.ts';
 
 export interface HeldFramesOptions {
@@ -68,7 +68,7 @@ export class HeldFrames {
   add(frame: DataFrame): void {
     this.#frames.push(frame);
     this.#peerWaits ||= frame.ackNow;
-    this.#count(costBytes(frame));
+    this.#count(costBytes(frame.message));
   }
 
   /** Removes the oldest message, and has it acknowledged. */
@@ -77,8 +77,8 @@ export class HeldFrames {
     if (frame === undefined) return undefined;
     if (this.#first === this.#unacknowledged) this.#acknowledge(frame, frame.ackNow);
     this.#frames[this.#first++] = undefined;
-    this.#acknowledgedBytes -= costBytes(frame);
-    this.#count(-costBytes(frame));
+    this.#acknowledgedBytes -= costBytes(frame.message);
+    this.#count(-costBytes(frame.message));
     this.#peerWaits &&= !this.isEmpty;
     // The array shrinks only when half of it is empty, so the total cost is linear.
     if (2 * this.#first >= this.#frames.length) {
@@ -114,7 +114,7 @@ export class HeldFrames {
 
   #acknowledge(frame: DataFrame, atOnce: boolean): void {
     this.#unacknowledged += 1;
-    this.#acknowledgedBytes += costBytes(frame);
+    this.#acknowledgedBytes += costBytes(frame.message);
     this.#options.receipt.received(frame.message.data.length, atOnce);
   }
 
@@ -122,8 +122,4 @@ export class HeldFrames {
     this.#bytes += bytes;
     this.#options.budgets.held.take(this.#options.address, bytes);
   }
-}
-
-function costBytes({ message }: DataFrame): number {
-  return message.data.length + messageOverheadBytes;
 }

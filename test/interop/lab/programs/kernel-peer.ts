@@ -33,7 +33,6 @@ const socketAddressStorageBytes = 128;
 class KernelPeer {
   readonly #socket: KernelSocket;
   readonly #readiness: Readiness;
-  readonly #tickMs: number;
   #associationId = 0;
   #associations = 0;
   #undelivered = 0;
@@ -56,7 +55,6 @@ class KernelPeer {
       );
     this.#socket.bind(addresses, port);
     this.#socket.listen();
-    this.#tickMs = library.kernelTickMs();
     this.#readiness = this.#socket.watch((ready) => this.#onReady(ready));
   }
 
@@ -194,7 +192,7 @@ class KernelPeer {
   }
 
   #reportStatus(): void {
-    const status = kernelStatus(this.#socket, this.#associationId, this.#tickMs);
+    const status = kernelStatus(this.#socket, this.#associationId);
     const paths = Object.fromEntries((status?.paths ?? []).map(({ address, state }) => [address, state]));
     report({
       event: 'status',
