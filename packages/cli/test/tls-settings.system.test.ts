@@ -2,11 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { lacks } from '@rserpool/testkit/needs';
-import { until } from '@rserpool/testkit/until';
 import { Command } from 'commander';
-import { readTlsFiles, silent } from 'rserpool';
+import { readTlsFiles } from 'rserpool';
 import { afterAll, describe, expect, test } from 'vitest';
-import { cookieOptions, cookieSettings, renewedCookieOptions } from '../src/settings/cookie-settings.ts';
+import { cookieOptions, cookieSettings } from '../src/settings/cookie-settings.ts';
 import { addSettings, givenSettings, settingValues } from '../src/settings/read-settings.ts';
 import { associationOptions, associationSettings } from '../src/settings/shared-settings.ts';
 import { tlsOptions, tlsSettings } from '../src/settings/tls-settings.ts';
@@ -136,13 +135,6 @@ describe('key files', () => {
 
 describe('cookie keys', () => {
   const pool = fileWith('pool.txt', `7:${'ab'.repeat(32)}\n8:${'cd'.repeat(32)}\n`);
-
-  test('the file is read again when it changes', async () => {
-    const path = fileWith('renewed.txt', `1:${'ab'.repeat(32)}`);
-    const keysNow = renewedCookieOptions(await valuesOf(cookieSettings, ['--cookie-keys', path]), silent);
-    writeFileSync(path, `2:${'cd'.repeat(32)}`);
-    await until(() => expect(keysNow?.().sealingKeyId).toBe(2));
-  });
 
   test('without keys, cookies are plain', async () => {
     expect(await cookies()).toBeUndefined();

@@ -7,12 +7,13 @@ import { openJobLog } from '../src/client/job-log-file.ts';
 import { TextTable } from '../src/client/text-table.ts';
 import { usableCpus } from '../src/element/usable-cpus.ts';
 import { allowedSigners } from '../src/engine/allowed-keys.ts';
-import { jobLogHeader, remainingJobs } from '../src/engine/job-log.ts';
+import { jobLogHeader } from '../src/engine/job-log.ts';
 import { tableHeader } from '../src/engine/job-results.ts';
 import { variablesFor } from '../src/engine/job-variables.ts';
 import { maxCommandBytes, planJob } from '../src/engine/plan-jobs.ts';
 import { runJobs } from '../src/run-jobs.ts';
 import { readLogins } from '../src/ssh/logins.ts';
+import { remainingJobs } from './remaining-jobs.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'rserpool-inputs-'));
 afterAll(() => rmSync(directory, { recursive: true }));

@@ -11,8 +11,8 @@ import { PoolRun } from '../src/client/pool-run.ts';
 import type { RunOptions } from '../src/client/pool-run.ts';
 import { serveScripting } from '../src/element/serve-scripting.ts';
 import type { ScriptingServiceOptions } from '../src/element/serve-scripting.ts';
-import { remainingJobs } from '../src/engine/job-log.ts';
 import { planJob } from '../src/engine/plan-jobs.ts';
+import { remainingJobs } from './remaining-jobs.ts';
 
 let registrar: Registrar;
 let root: string;

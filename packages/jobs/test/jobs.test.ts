@@ -2,11 +2,12 @@ import { Readable } from 'node:stream';
 import { describe, expect, test } from 'vitest';
 import { fill, fillCommand } from '../src/engine/command-template.ts';
 import { templateChecks } from '../src/engine/template-checks.ts';
-import { jobLogHeader, jobLogLine, remainingJobs } from '../src/engine/job-log.ts';
+import { jobLogHeader, jobLogLine } from '../src/engine/job-log.ts';
 import { JobQueue, parseHalt } from '../src/engine/job-queue.ts';
-import { checkResults, resultPaths, tableHeader, tableLine } from '../src/engine/job-results.ts';
-import { combineValues, splitCommandLine } from '../src/engine/job-values.ts';
+import { resultPaths, tableHeader, tableLine } from '../src/engine/job-results.ts';
+import { combinations, splitCommandLine } from '../src/engine/job-values.ts';
 import { lineBlocks } from '../src/engine/line-blocks.ts';
+import { remainingJobs } from './remaining-jobs.ts';
 
 const values = (...texts: string[]) => ({ seq: 7, values: texts, names: ['beta', 'n'] });
 
@@ -53,17 +54,12 @@ test('sources: each with each, linked ones side by side, with columns and their 
     { type: 'file', items: ['y'], isLinked: false },
     { type: 'values', items: ['1'], isLinked: true },
   ]);
-  const rows = combineValues([
-    { lines: ['a', 'b'], isLinked: false },
-    { lines: ['1', '2'], isLinked: false },
-    { lines: ['x', 'y'], isLinked: true },
-  ]);
-  expect(rows.map((row) => row.values.join(''))).toEqual(['a1x', 'a2y', 'b1x', 'b2y']);
-  const table = [{ lines: ['beta,n', '1,2', '3,4'], isLinked: false }];
-  expect(combineValues(table, { colsep: /,/, hasHeader: true })).toEqual([
-    { seq: 1, values: ['1', '2'], names: ['beta', 'n'] },
-    { seq: 2, values: ['3', '4'], names: ['beta', 'n'] },
-  ]);
+  const others = [
+    { rows: [['1'], ['2']], isLinked: false },
+    { rows: [['x'], ['y']], isLinked: true },
+  ];
+  const rows = ['a', 'b'].flatMap((value, index) => [...combinations([value], index, others)]);
+  expect(rows.map((row) => row.join(''))).toEqual(['a1x', 'a2y', 'b1x', 'b2y']);
 });
 
 test('the log has the columns of GNU parallel, and says what is left to do', () => {
@@ -96,9 +92,8 @@ describe('results are where GNU parallel puts them', () => {
   });
 
   test('there must be a place for each job', () => {
-    expect(() => checkResults('out', { seq: 1, values: [], names: [] })).toThrow('{#}');
-    expect(() => checkResults('out', values('x'.repeat(256)))).toThrow('too long');
-    expect(() => checkResults('out.csv', values('x'.repeat(256)))).not.toThrow();
+    expect(() => resultPaths('out', { seq: 1, values: [], names: [] })).toThrow('{#}');
+    expect(() => resultPaths('out', values('x'.repeat(256)))).toThrow('too long');
   });
 
   test('a table has the columns of the log, the values and the output', () => {

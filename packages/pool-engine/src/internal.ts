@@ -37,7 +37,6 @@ export type {
   SessionSnapshot,
 } from './session/commits/commit-session-engine.ts';
 export { ServedCommitSession } from './session/commits/served-commit-session.ts';
-export type { CommitParts, ServedCommitHandler } from './session/commits/served-commit-session.ts';
 export type { RefusalReason, SessionRequest, Withdraw } from './session/plain/request-queue.ts';
 export type { LossCause } from './session/plain/lost-messages.ts';
 export { Operation } from './admission/operation.ts';

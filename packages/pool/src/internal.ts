@@ -19,7 +19,6 @@ export type { HostAndPort } from './network/host-and-port.ts';
 export { withSctpByDefault } from './network/sctp-by-default.ts';
 export {
   abortSignal,
-  anObject,
   callback,
   check,
   checkOptions,
@@ -73,7 +72,6 @@ export { defaultDrainTimeoutMs, waitUntilEmpty, workShare } from './pool-element
 export { drainOnSignals } from './pool-element/signals.ts';
 export type { Leaver, SignalOptions } from './pool-element/signals.ts';
 export { StateKeySource, makeKeyAdvice } from './pool-element/state-key-source.ts';
-export { noKey } from './pool-element/state-key-text.ts';
 export type { ElementAttempts } from './pool-user/element-attempts.ts';
 export { poolUserChecks } from './pool-user/pool-user.ts';
 export { misspeltVariableTexts, warnAboutMisspeltVariables } from './options/misspelt-variables.ts';

@@ -1,14 +1,14 @@
 export { followCommits } from './follow-commits.ts';
 export { defaultMaxSessions, type ServiceOptions } from './serve-sessions.ts';
-export { type CalcAppUserOptions, type CompletedJob, runCalcAppUser } from './calcapp/client.ts';
-export { calcAppPool, type CalcAppServiceOptions, serveCalcApp } from './calcapp/service.ts';
+export { type CompletedJob, runCalcAppUser } from './calcapp/client.ts';
+export { calcAppPool, serveCalcApp } from './calcapp/service.ts';
 export { charGenPool, serveCharGen } from './chargen/service.ts';
 export { daytimePool, serveDaytime } from './daytime/service.ts';
 export { discardPool, serveDiscard } from './discard/service.ts';
 export * from './echo/service.ts';
-export { computeFractal, type FractalClientOptions, mandelbrotSet } from './fractal/client.ts';
+export { computeFractal, mandelbrotSet } from './fractal/client.ts';
 export { FractalPicture } from './fractal/fractal-picture.ts';
 export { fractalPool, type FractalServiceOptions, serveFractal } from './fractal/service.ts';
 export * from './ping-pong/client.ts';
-export type { PingAnswer, PingFailover, PingSummary } from './ping-pong/ping-ledger.ts';
+export type { PingAnswer } from './ping-pong/ping-ledger.ts';
 export { pingPongPool, type PingPongServiceOptions, servePingPong } from './ping-pong/service.ts';

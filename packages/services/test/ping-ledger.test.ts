@@ -8,7 +8,7 @@ const pong = (messageNumber: bigint, replyNumber: bigint) =>
 test('pings are numbered from 1 and answered once', () => {
   const ledger = new PingLedger();
   expect([ledger.send(0), ledger.send(10)]).toEqual([1n, 2n]);
-  expect(ledger.oldestSentAtMs()).toBe(0);
+  expect(ledger.waitingCount).toBe(2);
   expect(ledger.answer(pong(1n, 1n), 7, 4)).toEqual({
     messageNumber: 1n,
     replyNumber: 1n,
@@ -16,9 +16,9 @@ test('pings are numbered from 1 and answered once', () => {
     roundTripTimeMs: 4,
     sendings: 1,
   });
-  expect(ledger.oldestSentAtMs()).toBe(10);
+  expect(ledger.waitingCount).toBe(1);
   expect(ledger.answer(pong(2n, 2n), 7, 18)).toMatchObject({ roundTripTimeMs: 8 });
-  expect(ledger.oldestSentAtMs()).toBeUndefined();
+  expect(ledger.waitingCount).toBe(0);
   expect(ledger.summary()).toEqual({
     sent: 2,
     answered: 2,

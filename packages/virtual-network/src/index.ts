@@ -28,4 +28,4 @@ export type { Conversation } from './conversation/conversation.ts';
 export { keptTrace } from './conversation/kept-trace.ts';
 export { parseConversation } from './conversation/parse-conversation.ts';
 export * from './conversation/run-conversation.ts';
-export { ConversationFileError, ConversationSyntaxError } from './conversation/syntax-error.ts';
+export { ConversationFileError } from './conversation/syntax-error.ts';

@@ -1,4 +1,4 @@
-import { type CookieKeys, type Log, readTextFile, WatchedFiles } from '@rserpool/pool';
+import type { CookieKeys } from '@rserpool/pool';
 import { describeText } from '@rserpool/pool/internal';
 import { readKeyFile, wrongOption } from './option-file.ts';
 import { duration, inGroup, integer, type SettingValues, text } from './setting.ts';
@@ -25,10 +25,7 @@ export const cookieSettings = inGroup('State cookies', {
  * Converts {@link cookieSettings} to options of the library; undefined without a key file.
  * @throws CommandError usage
  */
-export function cookieOptions(
-  values: SettingValues<typeof cookieSettings>,
-  read: typeof readTextFile = readTextFile,
-): CookieKeys | undefined {
+export function cookieOptions(values: SettingValues<typeof cookieSettings>): CookieKeys | undefined {
   const { cookieKeys, cookieSealingKey, cookieMaxAge } = values;
   if (cookieKeys === undefined) {
     if (cookieSealingKey !== undefined || cookieMaxAge !== undefined)
@@ -36,7 +33,7 @@ export function cookieOptions(
     return undefined;
   }
   const keys = new Map<number, Uint8Array>();
-  for (const [name, key] of readKeyFile('--cookie-keys', cookieKeys, read)) {
+  for (const [name, key] of readKeyFile('--cookie-keys', cookieKeys)) {
     if (!/^(0|[1-9]\d{0,2})$/.test(name) || Number(name) > 255)
       throw wrongOption(
         '--cookie-keys',
@@ -60,16 +57,4 @@ export function cookieOptions(
     sealingKeyId,
     ...(cookieMaxAge === undefined ? {} : { maxAgeMs: cookieMaxAge }),
   };
-}
-
-/** The same, with a file that is read again when it changes. */
-export function renewedCookieOptions(
-  values: SettingValues<typeof cookieSettings>,
-  log: Log,
-): (() => CookieKeys) | undefined {
-  const first = cookieOptions(values);
-  if (first === undefined) return undefined;
-  const file = new WatchedFiles((read) => cookieOptions(values, read) ?? first, log);
-  file.followHangUps();
-  return () => file.value;
 }

@@ -157,14 +157,5 @@ export function loggedForms({ command, fullyQuotedCommand = command }: Logged): 
   ];
 }
 
-/** The jobs that the log does not know as succeeded. A line that was cut off by a crash has no end, and does not count. */
-export function remainingJobs<T extends { readonly command: string }>(
-  jobs: readonly T[],
-  log: string,
-): readonly T[] {
-  const logged = new LoggedJobs(log.split('\n').slice(0, -1));
-  return jobs.filter((job) => logged.take(job) === undefined);
-}
-
 /** As in GNU parallel. No command contains a NUL byte. */
 export const oneLine = (command: string): string => command.replaceAll('\n', '\0');

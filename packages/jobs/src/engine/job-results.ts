@@ -50,11 +50,6 @@ export function tableFormat(results: string): TableFormat | undefined {
 
 export const separatorOf = (format: 'csv' | 'tsv'): string => (format === 'csv' ? ',' : '\t');
 
-/** @throws Error if there is no place for the results of this job */
-export function checkResults(results: string, job: JobValues): void {
-  if (tableFormat(results) === undefined) resultPaths(results, job);
-}
-
 /** The cells of the header, as a reader gets them. */
 export function tableColumns({ values, names }: JobValues): readonly string[] {
   const columns = values.map((_, index) => withoutFormula(names[index] ?? `V${index + 1}`));

@@ -1,6 +1,5 @@
 import { checkLinkedCells } from './blank-lines.ts';
 import type { Cell } from './blank-lines.ts';
-import type { JobValues } from './command-template.ts';
 
 /** Where the values of jobs come from: one `:::` or `::::` of the command line. */
 export interface ValueSource {
@@ -39,28 +38,6 @@ export function splitCommandLine(words: readonly string[]): {
       source.type === 'values' ? [source] : source.items.map((path) => ({ ...source, items: [path] })),
     ),
   };
-}
-
-export interface ColumnOptions {
-  /** Splits each value into columns. */
-  readonly colsep?: RegExp | undefined;
-  /** The first value of each source names its columns. */
-  readonly hasHeader?: boolean;
-}
-
-/** Combines the lines of all sources: every value of the first with every value of the second, and so on. */
-export function combineValues(
-  sources: readonly { readonly lines: readonly string[]; readonly isLinked: boolean }[],
-  { colsep, hasHeader = false }: ColumnOptions = {},
-): readonly JobValues[] {
-  const names: string[] = [];
-  const [first, ...others] = sources.map(({ lines, isLinked }) => {
-    const rows = lines.map((line) => (colsep === undefined ? [line] : line.split(colsep)));
-    if (hasHeader) names.push(...(rows.shift() ?? []));
-    return { rows, isLinked };
-  });
-  const rows = (first?.rows ?? [[]]).flatMap((row, index) => [...combinations(row, index, others)]);
-  return rows.map((values, index) => ({ seq: index + 1, values, names }));
 }
 
 export type Row = readonly string[];

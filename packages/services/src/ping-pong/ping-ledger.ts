@@ -70,12 +70,6 @@ export class PingLedger {
     return Number(this.#sent);
   }
 
-  /** When the oldest unanswered ping was first sent; undefined if all are answered. */
-  oldestSentAtMs(): number | undefined {
-    for (const { sentAtMs } of this.#waiting.values()) return sentAtMs;
-    return undefined;
-  }
-
   /** Adds a new ping. @returns its message number */
   send(nowMs: number): bigint {
     this.#sent++;
