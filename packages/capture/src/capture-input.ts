@@ -56,7 +56,7 @@ export class CaptureInput {
   }
 }
 
-function join(pieces: readonly Uint8Array[], lengthBytes: number): Uint8Array {
+export function join(pieces: readonly Uint8Array[], lengthBytes: number): Uint8Array {
   const joined = new Uint8Array(lengthBytes);
   let offset = 0;
   for (const piece of pieces) {

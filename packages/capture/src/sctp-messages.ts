@@ -1,3 +1,4 @@
+import { join } from './capture-input.ts';
 import type { CaptureLimits } from './capture-limits.ts';
 import type { Note } from './captured-packet.ts';
 import type { DataChunk } from './sctp.ts';
@@ -78,11 +79,8 @@ export class SctpMessages {
 
   #join(direction: string, parts: readonly DataChunk[], note: Note): SctpMessage | undefined {
     const sizeBytes = parts.reduce((sum, part) => sum + part.data.length, 0);
-    const data = new Uint8Array(sizeBytes);
-    let offset = 0;
+    const pieces = parts.map((part) => part.data);
     for (const part of parts) {
-      data.set(part.data, offset);
-      offset += part.data.length;
       this.#fragments.delete(fragmentKey(direction, part.sequenceNumber));
       this.#pendingBytes -= cost(part);
     }
@@ -92,7 +90,7 @@ export class SctpMessages {
       note('fragments of an SCTP message have different streams');
       return undefined;
     }
-    return { payloadProtocolId: first.payloadProtocolId, data };
+    return { payloadProtocolId: first.payloadProtocolId, data: join(pieces, sizeBytes) };
   }
 
   /** Drops half of them at once, because a Map becomes slow if entries are removed one by one from its front. */

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Association, AssociationHandler, DownReason } from '@rserpool/pool-engine';
 import { type Log, Network, preSharedKeyTls } from '@rserpool/pool';
 import { elementLetters } from '@rserpool/live-page/cast';
+import { parseJson } from '@rserpool/runtime';
 import { printable } from '@rserpool/wire';
 import * as z from 'zod';
 import { maxWhyLength, phases } from './demo-component.ts';
@@ -80,16 +81,8 @@ export function linkHandler<Message>(
 ): AssociationHandler {
   return {
     onUp: () => events.onUp?.(),
-    onMessage: ({ data }) => events.onMessage(schema.safeParse(jsonOf(data)).data),
+    onMessage: ({ data }) => events.onMessage(schema.safeParse(parseJson(Buffer.from(data).toString())).data),
     onWritable: () => undefined,
     onDown: (reason) => events.onDown(reason),
   };
-}
-
-function jsonOf(data: Uint8Array): unknown {
-  try {
-    return JSON.parse(Buffer.from(data).toString());
-  } catch {
-    return undefined;
-  }
 }

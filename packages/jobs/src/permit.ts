@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ErrorCode, RSerPoolError, silent } from '@rserpool/pool';
 import type { Log } from '@rserpool/pool';
-import { messageOf } from '@rserpool/runtime';
+import { messageOf, parseJson } from '@rserpool/runtime';
 import { readTextSync, splitLines } from '@rserpool/runtime/text';
 import { failureOf, runProcess, runProcessSync } from '@rserpool/runtime/child-process';
 import * as z from 'zod';
@@ -164,14 +164,6 @@ function isSigned(text: string, signature: string, publicKey: string): boolean {
     return verify(null, Buffer.from(text), key, Buffer.from(signature, 'base64'));
   } catch {
     return false; // it is no key
-  }
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
   }
 }
 

@@ -9,6 +9,7 @@ export { LateSends } from './late-sends.ts';
 export { eventLoopMeter, processorMeter } from './load-meters.ts';
 export { messageOf } from './message-of.ts';
 export { onAbort } from './on-abort.ts';
+export { parseJson } from './parse-json.ts';
 export { maxTimerMs } from './reader-timeout.ts';
 export * from './real-time.ts';
 export { emitWarning, printToConsole } from './standard-error.ts';

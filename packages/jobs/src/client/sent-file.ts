@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { closeSync, existsSync, openSync, readSync, rmSync, truncateSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { messageOf } from '@rserpool/runtime';
+import { messageOf, parseJson } from '@rserpool/runtime';
 import * as z from 'zod';
 import type { JobRecord } from '../engine/job-log.ts';
 import { isWhole, linesOf, RecordFile } from './line-file.ts';
@@ -153,7 +153,7 @@ export class SentFile {
     const [start = 0, end = 0] = [this.#offsets[number], this.#offsets[number + 1]];
     const data = Buffer.allocUnsafe(end - start);
     this.#reading ??= openSync(this.#path, 'r');
-    return jsonOf(data.subarray(0, readSync(this.#reading, data, { position: start })));
+    return parseJson(data.toString('utf8', 0, readSync(this.#reading, data, { position: start })));
   }
 
   #read(): void {
@@ -163,7 +163,7 @@ export class SentFile {
       const number = this.#offsets.length - 1;
       if (number > 0) this.#readEntry(line, number);
       else {
-        const header = headerSchema.safeParse(jsonOf(line)).data;
+        const header = headerSchema.safeParse(parseJson(line.toString())).data;
         if (header === undefined) throw new Error('it has an unknown format');
         this.salt = header.salt;
         this.meaning = header.meaning;
@@ -175,7 +175,7 @@ export class SentFile {
   #readEntry(line: Buffer, number: number): void {
     // Nearly all entries are jobs, and those are parsed when they are needed.
     const id = /^\{"line":"([\d ]+)"/.exec(line.toString('latin1', 0, 48))?.[1];
-    const entry = id === undefined ? entrySchema.safeParse(jsonOf(line)).data : { line: id };
+    const entry = id === undefined ? entrySchema.safeParse(parseJson(line.toString())).data : { line: id };
     if (entry === undefined) return;
     this.#hasGroups ||= line.includes('"group"');
     if ('line' in entry) this.#numbers.set(entry.line, number);
@@ -210,13 +210,5 @@ export class SentFile {
         );
       this.#isBroken = true;
     }
-  }
-}
-
-function jsonOf(line: Buffer): unknown {
-  try {
-    return JSON.parse(line.toString());
-  } catch {
-    return undefined;
   }
 }
