@@ -1,11 +1,12 @@
-import type { Association, AssociationHandler } from '@rserpool/pool-engine';
+import type { Association } from '@rserpool/pool-engine';
 import { ServedCommitSession } from '@rserpool/pool-engine/internal';
 import type { ApplicationMessage } from '@rserpool/pool';
 import { Batches, applicationMessage, incomingMessages } from '@rserpool/pool/internal';
-import type { ElementService, ServiceContext } from '@rserpool/virtual-network';
+import type { ServiceContext } from '@rserpool/virtual-network';
 import type { Draw } from '../mixed-world/draw.ts';
 import { decode, emptyChain, encode, extended } from './chain.ts';
 import type { Chain, Link } from './chain.ts';
+import { CommitService, ignoredEvents } from './commit-service.ts';
 import type { PromiseClock } from './promise-clock.ts';
 import type { SourceCounts } from './source-counts.ts';
 
@@ -21,35 +22,9 @@ interface BatchServiceOptions {
 }
 
 /** Serves each session with a loop over the library's batches. */
-export class BatchService implements ElementService {
-  readonly #context: ServiceContext;
-  readonly #options: BatchServiceOptions;
-  readonly #sessions = new Set<BatchServer>();
-
+export class BatchService extends CommitService {
   constructor(context: ServiceContext, options: BatchServiceOptions) {
-    this.#context = context;
-    this.#options = options;
-  }
-
-  get sessionCount(): number {
-    return this.#sessions.size;
-  }
-
-  accept(association: Association): AssociationHandler {
-    const server: BatchServer = new BatchServer(association, this.#context, this.#options, () =>
-      this.#sessions.delete(server),
-    );
-    this.#sessions.add(server);
-    if (!this.#context.accepts()) server.engine.reject();
-    return server.engine;
-  }
-
-  handOverAll(): void {
-    for (const server of this.#sessions) server.drain();
-  }
-
-  resealAll(): void {
-    for (const { engine } of this.#sessions) engine.reseal();
+    super(context, (association, onDown) => new BatchServer(association, context, options, onDown));
   }
 }
 
@@ -75,11 +50,11 @@ class BatchServer {
     const { host, poolHandle, seal, history } = context;
     const { resumable, clock, draw } = options;
     this.#limits = { maxMessages: draw.oneOf(1, 4, 20, 100), maxWaitMs: draw.oneOf(0, 50, 300, 1_000) };
-    const ignore = (): void => undefined;
     this.engine = new ServedCommitSession(
       association,
       { host, poolHandle, seal, resumable, ...(!resumable && history !== undefined && { history }) },
       {
+        ...ignoredEvents,
         onState: (state) => (this.#chain = decode(state) as Chain),
         onMessage: (message) => {
           this.#inbox.push(applicationMessage(message));
@@ -90,11 +65,6 @@ class BatchServer {
           this.#endMessages('down');
           onDown();
         },
-        onWritable: ignore,
-        onNewSession: ignore,
-        onStateRefused: ignore,
-        onSealFailed: ignore,
-        onCloseAcknowledged: ignore,
       },
     );
     this.#inbox = incomingMessages(this.engine);

@@ -3,6 +3,7 @@ import { ServedCommitSession } from '@rserpool/pool-engine/internal';
 import type { ElementService, ServiceContext } from '@rserpool/virtual-network';
 import { decode, emptyChain, encode, extended, noteProtocolId } from './chain.ts';
 import type { Chain, CommitCounts, Job, Link } from './chain.ts';
+import { CommitService, ignoredEvents } from './commit-service.ts';
 
 const maxWorkMs = 30;
 /** With this many unread messages, a server stops receiving. */
@@ -11,23 +12,10 @@ const maxUnread = 30;
 const largeResultBytes = 70_000;
 
 export function chainService(context: ServiceContext, counts: CommitCounts): ElementService {
-  const sessions = new Set<ChainServer>();
-  return {
-    get sessionCount() {
-      return sessions.size;
-    },
-    accept(association) {
-      const server: ChainServer = new ChainServer(association, context, counts, () =>
-        sessions.delete(server),
-      );
-      sessions.add(server);
-      if (!context.accepts()) server.engine.reject();
-      return server.engine;
-    },
-    handOverAll() {
-      for (const server of sessions) server.drain();
-    },
-  };
+  return new CommitService(
+    context,
+    (association, onDown) => new ChainServer(association, context, counts, onDown),
+  );
 }
 
 /** Acts like a loop that commits full batches, and the rest after its end. It has no timer for batches, and skips no duplicate. */
@@ -46,11 +34,11 @@ class ChainServer {
     this.#context = context;
     this.#counts = counts;
     const { host, poolHandle, seal } = context;
-    const ignore = (): void => undefined;
     this.engine = new ServedCommitSession(
       association,
       { host, poolHandle, seal },
       {
+        ...ignoredEvents,
         onState: (state) => {
           this.#chain = decode(state) as Chain;
           this.#work();
@@ -65,10 +53,6 @@ class ChainServer {
         onMessagesEnded: () => this.#push('end'),
         onWritable: () => this.#work(),
         onDown,
-        onNewSession: ignore,
-        onStateRefused: ignore,
-        onSealFailed: ignore,
-        onCloseAcknowledged: ignore,
       },
     );
   }

@@ -2,6 +2,7 @@ import type { Association } from '@rserpool/pool-engine';
 import { ServedCommitSession, SteadyClock } from '@rserpool/pool-engine/internal';
 import type { ElementService, ServiceContext } from '@rserpool/virtual-network';
 import { decode } from './chain.ts';
+import { CommitService, ignoredEvents } from './commit-service.ts';
 
 /** What a server sends leaves within this time, as at the end of a turn of its event loop. A crash before that loses it. */
 const maxFlushMs = 16;
@@ -39,24 +40,11 @@ export function jsonBytes(value: Order | State | 'done'): Uint8Array {
 }
 
 export function poisonService(context: ServiceContext, crash: () => void): ElementService {
-  const sessions = new Set<OrderServer>();
   const server = { ...context, steadyClock: new SteadyClock(context.host) };
-  return {
-    get sessionCount() {
-      return sessions.size;
-    },
-    accept(association) {
-      const session: OrderServer = new OrderServer(association, server, crash, () =>
-        sessions.delete(session),
-      );
-      sessions.add(session);
-      if (!context.accepts()) session.engine.reject();
-      return session.engine;
-    },
-    handOverAll() {
-      for (const { engine } of sessions) engine.close();
-    },
-  };
+  return new CommitService(
+    context,
+    (association, onDown) => new OrderServer(association, server, crash, onDown),
+  );
 }
 
 class OrderServer {
@@ -73,11 +61,11 @@ class OrderServer {
     this.#crash = crash;
     this.#flushMs = context.random.nextBetween(0, maxFlushMs);
     const { host, poolHandle, elementId = 0, seal, steadyClock } = context;
-    const ignore = (): void => undefined;
     this.engine = new ServedCommitSession(
       association,
       { host, poolHandle, elementId, seal, steadyClock, resumable: true },
       {
+        ...ignoredEvents,
         onNewSession: () => this.#continueWith({}),
         onState: (bytes) => {
           const state = decode(bytes) as State;
@@ -96,13 +84,12 @@ class OrderServer {
         },
         isIdle: () => !this.#isWorking && this.#unread.length + this.#unflushedCount === 0,
         onDown,
-        onMessagesEnded: ignore,
-        onWritable: ignore,
-        onStateRefused: ignore,
-        onSealFailed: ignore,
-        onCloseAcknowledged: ignore,
       },
     );
+  }
+
+  drain(): void {
+    this.engine.close();
   }
 
   #continueWith({ job }: State): void {

@@ -1,8 +1,9 @@
-import type { Association, AssociationHandler, StateParts } from '@rserpool/pool-engine';
+import type { Association, StateParts } from '@rserpool/pool-engine';
 import { ServedCommitSession } from '@rserpool/pool-engine/internal';
-import type { ElementService, ServiceContext } from '@rserpool/virtual-network';
+import type { ServiceContext } from '@rserpool/virtual-network';
 import { decode, emptyChain, extended } from './chain.ts';
 import type { Link } from './chain.ts';
+import { CommitService, ignoredEvents } from './commit-service.ts';
 import { frameCount, jsonBytes, title } from './stream.ts';
 import type { Progress } from './stream.ts';
 
@@ -10,33 +11,9 @@ const maxPauseMs = 30;
 /** Three such states exceed the transports' send buffers. */
 const largeStateBytes = 30_000;
 
-export class StreamService implements ElementService {
-  readonly #context: ServiceContext;
-  readonly #sessions = new Set<StreamServer>();
-
+export class StreamService extends CommitService {
   constructor(context: ServiceContext) {
-    this.#context = context;
-  }
-
-  get sessionCount(): number {
-    return this.#sessions.size;
-  }
-
-  accept(association: Association): AssociationHandler {
-    const server: StreamServer = new StreamServer(association, this.#context, () =>
-      this.#sessions.delete(server),
-    );
-    this.#sessions.add(server);
-    if (!this.#context.accepts()) server.engine.reject();
-    return server.engine;
-  }
-
-  handOverAll(): void {
-    for (const server of this.#sessions) server.drain();
-  }
-
-  resealAll(): void {
-    for (const { engine } of this.#sessions) engine.reseal();
+    super(context, (association, onDown) => new StreamServer(association, context, onDown));
   }
 }
 
@@ -52,11 +29,11 @@ class StreamServer {
   constructor(association: Association, context: ServiceContext, onDown: () => void) {
     this.#context = context;
     const { host, poolHandle, seal, history } = context;
-    const ignore = (): void => undefined;
     this.engine = new ServedCommitSession(
       association,
       { host, poolHandle, seal, ...(history !== undefined && { history }) },
       {
+        ...ignoredEvents,
         onNewSession: () => {
           this.#checkpoint();
           this.#workLater();
@@ -67,11 +44,6 @@ class StreamServer {
         },
         onMessage: ({ data }) => this.#unread.push(decode(data) as Link),
         onDown,
-        onMessagesEnded: ignore,
-        onWritable: ignore,
-        onStateRefused: ignore,
-        onSealFailed: ignore,
-        onCloseAcknowledged: ignore,
       },
     );
   }
