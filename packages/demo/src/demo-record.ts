@@ -68,9 +68,7 @@ export class DemoRecord implements ComponentObserver {
   }
 
   user(name: string): UserRecord {
-    const user = this.#users.get(name) ?? new UserRecord(name, () => this.log.nowMs);
-    this.#users.set(name, user);
-    return user;
+    return this.#users.getOrInsertComputed(name, () => new UserRecord(name, () => this.log.nowMs));
   }
 
   /** Ends the record once the users have gone. The shutdown of the other processes is not part of it. */

@@ -110,11 +110,10 @@ export class GatewayMetrics {
   answered(pool: FollowedPool, server: string, latencyMs: number, status?: number): void {
     const usage = pool.balancer.usages.get(server);
     if (usage === undefined) return;
-    let answers = this.#answers.get(usage);
-    if (answers === undefined) {
-      answers = { statuses: new LabelCounter('code'), latencies: new Histogram(latencySeconds) };
-      this.#answers.set(usage, answers);
-    }
+    const answers = this.#answers.getOrInsertComputed(usage, () => ({
+      statuses: new LabelCounter('code'),
+      latencies: new Histogram(latencySeconds),
+    }));
     answers.latencies.observe(latencyMs / 1_000);
     if (status !== undefined) answers.statuses.count(status);
   }

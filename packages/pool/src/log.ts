@@ -46,8 +46,7 @@ function admit(event: string, text: string): boolean {
     windowStartMs = nowMs;
     printed.clear();
   }
-  const texts = printed.get(event) ?? new Set();
-  printed.set(event, texts);
+  const texts = printed.getOrInsertComputed(event, () => new Set());
   if (texts.has(text) || texts.size >= maxLines) return false;
   texts.add(text);
   return true;

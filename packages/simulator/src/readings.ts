@@ -69,9 +69,7 @@ export class Readings {
       const at = (place: Place): number => {
         const point = this.#points.get(place.join('\t'));
         if (point === undefined) throw new RangeError(`the figure has no point ${place.join(', ')}`);
-        const mean = known.get(point) ?? meanAt(measure, point);
-        known.set(point, mean);
-        return mean;
+        return known.getOrInsertComputed(point, () => meanAt(measure, point));
       };
       return Object.assign((...place: Place) => at(place), {
         rises: (places: readonly Place[]) => areMet(rising(places.map(at))),

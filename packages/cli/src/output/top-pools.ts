@@ -84,9 +84,7 @@ function poolRows(
   const pools = new Map<string, ComponentView[]>();
   for (const component of components) {
     if (component.pool === undefined) continue;
-    const pool = pools.get(component.pool) ?? [];
-    pools.set(component.pool, pool);
-    pool.push(component);
+    pools.getOrInsert(component.pool, []).push(component);
   }
   const rank = ({ load = 0, server }: ComponentView): number => load + (server?.trouble ? 2 : 0);
   const servers = Math.max(0, Math.floor(space / pools.size) - 1);

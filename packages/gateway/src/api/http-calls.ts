@@ -49,8 +49,7 @@ export class HttpCalls {
     const isOfPage = call.hasEnvelope && request.headers['content-type']?.endsWith(requestType) === true;
     const token = headerOf(request, sessionHeader);
     if (token !== undefined && !call.hasEnvelope) response.setHeader(sessionHeader, token); // a failed call leaves it as it is
-    const client = this.#clients.get(name) ?? clientOf(name, this.#options, user);
-    this.#clients.set(name, client);
+    const client = this.#clients.getOrInsertComputed(name, () => clientOf(name, this.#options, user));
     const { survey } = client.client;
     const left = new AbortController();
     response.on('close', () => left.abort());

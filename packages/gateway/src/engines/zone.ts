@@ -82,9 +82,9 @@ export class Zone {
         },
         get balancer() {
           const { servers } = pool.balancer;
-          const choice = choices.get(servers) ?? forOtherMachines(pool.balancer, () => onWithheld(name));
-          choices.set(servers, choice);
-          return choice;
+          return choices.getOrInsertComputed(servers, () =>
+            forOtherMachines(pool.balancer, () => onWithheld(name)),
+          );
         },
       };
       return [name.slice(0, -this.#origin.length - 1), outward];
@@ -193,9 +193,7 @@ export class Zone {
     const byLabel = new Map<string, Server[]>();
     for (const server of servers)
       for (const label of [serverLabel(server), machineLabel(server)]) {
-        const named = byLabel.get(label) ?? [];
-        named.push(server);
-        byLabel.set(label, named);
+        byLabel.getOrInsert(label, []).push(server);
       }
     this.#labels.set(servers, byLabel);
     return byLabel;

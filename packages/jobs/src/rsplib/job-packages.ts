@@ -58,8 +58,7 @@ export class JobPackages {
     const newArchive = (): AsyncIterable<Uint8Array> => archiveOf(shared.map((file) => this.#entry(file)));
     if (shared.length === 0) return { content };
     const key = JSON.stringify(shared);
-    const hash = this.#hashes.get(key) ?? sha1(newArchive());
-    this.#hashes.set(key, hash);
+    const hash = this.#hashes.getOrInsertComputed(key, () => sha1(newArchive()));
     return { content, environment: { hash: await hash, content: newArchive() } };
   }
 

@@ -109,8 +109,7 @@ class TableCollector {
   add(page: HandleTableResponse): number {
     let count = 0;
     for (const { poolHandle, elements } of page.pools) {
-      const pool = this.#pools.get(poolHandle) ?? new Map<number, PoolElementParameter>();
-      this.#pools.set(poolHandle, pool);
+      const pool = this.#pools.getOrInsertComputed(poolHandle, () => new Map<number, PoolElementParameter>());
       for (const element of elements) pool.set(element.elementId, element);
       count += elements.length;
     }

@@ -11,8 +11,7 @@ export class Shell {
     for (const elementId of this.#forecasts.keys())
       if (!loads.has(elementId)) this.#forecasts.delete(elementId);
     for (const [elementId, load] of loads) {
-      const forecast = this.#forecasts.get(elementId) ?? new Forecast();
-      this.#forecasts.set(elementId, forecast);
+      const forecast = this.#forecasts.getOrInsertComputed(elementId, () => new Forecast());
       forecast.observe(load);
     }
   }

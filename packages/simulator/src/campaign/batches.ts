@@ -44,8 +44,9 @@ export function writeBatches(tasks: readonly Task[], folder: string, stallTimeou
     const { policy } = scenario;
     if (!isPolicyFile(policy)) return { scenario, seed };
     const { path } = readPolicySource(policy);
-    const copy = copies.get(path) ?? copyPolicy(resolve(path), folder, `${basefile}/policy-${copies.size}`);
-    copies.set(path, copy);
+    const copy = copies.getOrInsertComputed(path, () =>
+      copyPolicy(resolve(path), folder, `${basefile}/policy-${copies.size}`),
+    );
     return { scenario: { ...scenario, policy: copy + policy.slice(path.length) }, seed };
   });
   // A host of -S says which Node it has found. Machines from Slurm may have Node only where this one has it.

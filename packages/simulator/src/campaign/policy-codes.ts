@@ -13,8 +13,7 @@ export class PolicyCodes {
     const { path, parameters } = readPolicySource(policy);
     if (!existsSync(path)) throw new RangeError(`policy: ${path}: no such file`);
     const file = resolve(path);
-    const hash = this.#hashes.get(file) ?? codeHash(file);
-    this.#hashes.set(file, hash);
+    const hash = this.#hashes.getOrInsertComputed(file, () => codeHash(file));
     // Two copies of a file must not share runs: each may read the settings beside it.
     const [first] = [...this.#hashes].find(([, each]) => each === hash) ?? [];
     const values = [...parameters].map(([name, value]) => `${name}=${value}`).sort();

@@ -16,8 +16,7 @@ export class ServiceCounts {
   readonly #byServer = new Map<number, number>();
 
   add(service: string, server: number): void {
-    const counts = this.#byService.get(service) ?? new Map<number, number>();
-    this.#byService.set(service, counts);
+    const counts = this.#byService.getOrInsertComputed(service, () => new Map<number, number>());
     counts.set(server, (counts.get(server) ?? 0) + 1);
     this.#byServer.set(server, (this.#byServer.get(server) ?? 0) + 1);
   }
