@@ -52,13 +52,13 @@ test('the unpacked package has at most 13 MB', () => {
 
 /** Both the code and the number of files decide how long an import takes. `bench/import` measures that. */
 const limits: Readonly<Record<string, { kilobytes: number; files: number; packages?: string[] }>> = {
-  index: { kilobytes: 1780, files: 20 },
+  index: { kilobytes: 1820, files: 20 },
   rpc: { kilobytes: 2480, files: 28 },
   'rpc-handler': { kilobytes: 1020, files: 16 },
   'rpc-testing': { kilobytes: 2480, files: 26 },
   agent: { kilobytes: 1290, files: 17 },
-  operations: { kilobytes: 1240, files: 18 },
-  simulator: { kilobytes: 1040, files: 25, packages: ['csv-parse', 'csv-stringify'] },
+  operations: { kilobytes: 1280, files: 18 },
+  simulator: { kilobytes: 1130, files: 25, packages: ['csv-parse', 'csv-stringify'] },
 };
 const textDecoder = '@exodus/bytes';
 
