@@ -55,6 +55,20 @@ test('work that advances has the shortest pause, and five attempts once it is st
   expect([rule.total, rule.mayTakeSpared]).toEqual([24, false]);
 });
 
+test.each([
+  ['before the outage', ['crash', 'progress', 'outage', 'crash'], true],
+  ['before the last crash', ['crash', 'progress', 'crash', 'outage'], true],
+  ['only before the first crash', ['progress', 'crash', 'outage', 'crash'], false],
+])('an outage that is taken back hides no progress: %s', (_when, events, mayTakeSpared) => {
+  const rule = newRule();
+  for (const event of events) {
+    if (event === 'progress') rule.onProgress('state');
+    else rule.onLoss({ serverName: event });
+    if (event === 'outage') rule.takeBack(event);
+  }
+  expect([rule.isSuspect, rule.mayTakeSpared]).toEqual([true, mayTakeSpared]);
+});
+
 test('a loss after a minute of service does not count, and the next one is the first', () => {
   const rule = newRule({}, { total: 4, recent: 4, carriedMs: 30_000 });
   rule.onCarried(30_000);

@@ -69,9 +69,10 @@ export class PoisonRule {
   #serverNames: readonly string[] = [];
   #survivors: Survivors;
   #spared: number | undefined;
+  /** Since the last loss. */
   #progress = new Set<Progress>();
-  /** Between the last two losses. */
-  #progressBefore = new Set<Progress>();
+  /** Before each of the last two losses, oldest first. The older one matters if the last loss is taken back. */
+  #progressBefore: Set<Progress>[] = [];
   /** Where the last pause was in its range, from 0 to 1. */
   #pauseShare: number | undefined;
 
@@ -125,7 +126,9 @@ export class PoisonRule {
 
   /** Whether the work takes the spared server, instead of giving up, when no other has come in time. */
   get mayTakeSpared(): boolean {
-    return [...this.#progressBefore, ...this.#progress].some((progress) => progress !== 'replay');
+    return [...(this.#progressBefore.at(-1) ?? []), ...this.#progress].some(
+      (progress) => progress !== 'replay',
+    );
   }
 
   /** False if its servers have only thrown, so that there is nothing to choose in {@link chooseSpared}. */
@@ -179,13 +182,14 @@ export class PoisonRule {
     const isForgiven = this.#carriedMs >= recoveryMs;
     this.#total++;
     this.#carriedMs = 0;
-    this.#progressBefore = this.#progress;
+    const progress = this.#progress;
+    this.#progressBefore = [...this.#progressBefore, progress].slice(-2);
     this.#progress = new Set();
     if (this.#lossesInRow === 0) this.releaseSpared();
     if (isForgiven) return 0;
-    if (this.#progressBefore.has('state')) this.#restartCount(this.#lossesInRow);
+    if (progress.has('state')) this.#restartCount(this.#lossesInRow);
     if (this.#spared === servers?.lostId) this.#spared = undefined;
-    if (this.#progressBefore.has('replay') && this.#recent > 0) this.#earlier++;
+    if (progress.has('replay') && this.#recent > 0) this.#earlier++;
     else this.#recent++;
     if (serverName !== undefined)
       this.#serverNames = [...this.#serverNames, serverName].slice(-maxNamedServers);
@@ -207,6 +211,8 @@ export class PoisonRule {
   /** A loss no longer counts. `total` stays, since the work was interrupted all the same. */
   takeBack(serverName: string): void {
     const index = this.#serverNames.lastIndexOf(serverName);
+    const isLast = index === this.#serverNames.length - 1;
+    if (isLast) for (const progress of this.#progressBefore.pop() ?? []) this.#progress.add(progress);
     this.#recent = Math.max(0, this.#recent - 1);
     this.#serverNames = this.#serverNames.filter((_, other) => other !== index);
   }
