@@ -28,7 +28,7 @@ export const callMutations: readonly Mutation[] = [
     broken: 'a call that its server has counts as not done as soon as it is withdrawn',
     file: 'client/pending-call.ts',
     from: 'if (this.#link === undefined && !this.endsAtDeparture)',
-    to: 'if (!this.#endsAtDeparture)',
+    to: 'if (!this.endsAtDeparture)',
   },
   {
     name: 'no-call-given-up',
