@@ -147,9 +147,9 @@ export const commitMutations: readonly Mutation[] = [
   {
     name: 'poison-retried-forever',
     broken: 'maxDeliveryAttempts is ignored',
-    file: engine,
-    from: 'if (this.#quarantine.isExhausted) this.#giveUpWork();',
-    to: '',
+    file: 'session/losses/poison-rule.ts',
+    from: 'this.#recent >= this.#options.maxDeliveryAttempts',
+    to: 'false',
   },
   {
     name: 'session-at-spared-server',
