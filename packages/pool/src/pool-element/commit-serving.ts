@@ -15,13 +15,7 @@ import { SessionAdmission } from './admission/session-admission.ts';
 import { Batches } from './batches.ts';
 import { checkedCommitOptions } from './commit-options.ts';
 import { CommitOrder } from './commit-order.ts';
-import {
-  finalFailureOf,
-  interruptedText,
-  isClosedError,
-  oldClientFailures,
-  returnedText,
-} from './serve-ends.ts';
+import { finalFailureOf, isClosedError, loopError, oldClientFailures, returnedText } from './serve-ends.ts';
 import type { ServeState } from './serve-ends.ts';
 import type {
   BatchOptions,
@@ -411,10 +405,7 @@ export class CommitServing implements ServingMode {
 
   #endLoop(reason: ServedSessionEndReason): void {
     this.#endReason = reason;
-    if (reason !== 'closed') {
-      const text = this.#serveState === 'returned' ? returnedText : interruptedText(reason);
-      this.#loopError ??= new RSerPoolError(ErrorCode.closed, text);
-    }
+    if (reason !== 'closed') this.#loopError ??= loopError(this.#serveState, reason);
     this.#droppedCount += this.inbox.unreadCount;
     this.#admission.onUnreadDropped();
     this.inbox.clear(this.#loopError);

@@ -16,8 +16,9 @@ export const returnedText =
   "'serve' has returned, which ends a session with commits; let it await all its loops in one Promise.all; to keep timers running, add once(session, 'end') to that";
 
 /** The library ignores this error when `serve` throws it, so it is mostly seen as an unhandled rejection. */
-export function interruptedText(reason: string): string {
-  return `the session is over: ${reason}; let this error reach 'serve', so await a loop and a job together, with Promise.all or Promise.race`;
+export function loopError(serveState: ServeState, reason: string): RSerPoolError {
+  const interruptedText = `the session is over: ${reason}; let this error reach 'serve', so await a loop and a job together, with Promise.all or Promise.race`;
+  return new RSerPoolError(ErrorCode.closed, serveState === 'returned' ? returnedText : interruptedText);
 }
 
 /** What a client of 1.0.0 gets instead of a notice that it does not know. */
