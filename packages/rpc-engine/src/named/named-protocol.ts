@@ -25,6 +25,8 @@ export interface NamedHead {
   readonly isOfPage?: boolean | undefined;
   /** The holder gives credit ahead of the stream's reader. Steps then wait for `read` in a `held` message, and not for credit. */
   readonly readsAhead?: boolean | undefined;
+  /** The holder finishes the call unasked, for a later change or a sweep. The method must see nothing of that caller. */
+  readonly finishes?: boolean | undefined;
 }
 
 /**

@@ -8,7 +8,7 @@ import { messageOf } from '@rserpool/runtime';
 export interface StoreEntry {
   /** 16 characters that differ for each write. */
   readonly tag: string;
-  /** The session, whose data is encrypted. Keep it as text. */
+  /** A session or a part of one, whose data is encrypted. Keep it as text. */
   readonly value: string;
 }
 
@@ -19,9 +19,19 @@ export interface Store {
   /**
    * Compare-and-set: writes the entry only if the stored one has `expectedTag`, in one atomic operation.
    * @param expectedTag is '' if there must be no entry yet
+   * @param facts `isUnfinished` is true if the entry is a session with an unfinished call. Store it for `listUnfinished`.
    * @returns whether it has written. If that is unknown, it must throw.
    */
-  set(name: string, entry: StoreEntry, expectedTag: string): Promise<boolean>;
+  set(
+    name: string,
+    entry: StoreEntry,
+    expectedTag: string,
+    facts: { readonly isUnfinished: boolean },
+  ): Promise<boolean>;
+  /** Removes a part of a journal once its call has ended. Without this method, an entry without data stays in its place. */
+  delete?(name: string): Promise<unknown>;
+  /** Lists the names that begin with `prefix`, and whose last write had `isUnfinished`. Only `sweep` needs it. */
+  listUnfinished?(prefix: string): Promise<readonly string[]>;
 }
 
 export const storeCheck: Check = check("an object with the methods 'get' and 'set'", (value) => {
@@ -47,7 +57,7 @@ function portOf(store: Store): StorePort {
   return {
     get: (name, onEnd) => void resultOf(() => store.get(name), readEntry).then(onEnd),
     set: (name, entry, expectedTag, onEnd) =>
-      void resultOf(() => store.set(name, { ...entry }, expectedTag), readIsWritten).then(onEnd),
+      void resultOf(() => store.set(name, { ...entry }, expectedTag, { isUnfinished: false }), readIsWritten).then(onEnd),
   };
 }
 
