@@ -24,6 +24,10 @@ export class Books {
   readonly trace: ((text: string) => void) | undefined;
   readonly jobs: Job[] = [];
   phase: Phase = 'calm';
+  /** Without them, only users disturb the world. */
+  hasFaults = true;
+  /** Gets the warnings and errors of all processes. */
+  onLog: ((event: string, details: object | undefined) => void) | undefined;
   /** The label of the last deletion whose handler has returned. */
   lastDeletion = '';
   /** The first. It is kept here, since the library catches what a handler throws. */
@@ -42,7 +46,7 @@ export class Books {
 
   /** Whether a fault with this probability happens now. */
   strikes(probability: number): boolean {
-    return this.phase === 'disturbed' && this.draw.chance(probability);
+    return this.hasFaults && this.phase === 'disturbed' && this.draw.chance(probability);
   }
 
   count(name: string): number {
@@ -74,8 +78,9 @@ export class Books {
   /** For the options of a process. */
   logOf(name: string): (level: string, event: string, details?: object) => void {
     return (level, event, details) => {
-      if (level === 'warn' || level === 'error')
-        this.trace?.(`${name} logs ${event} ${JSON.stringify(details)}`);
+      if (level !== 'warn' && level !== 'error') return;
+      this.trace?.(`${name} logs ${event} ${JSON.stringify(details)}`);
+      this.onLog?.(event, details);
     };
   }
 }

@@ -3,23 +3,32 @@ import type { VirtualProcess } from '../virtual-processes.ts';
 import { Interpreter, handlerFault } from '../step-world/program.ts';
 import type { Books } from './books.ts';
 import { CheckedSteps } from './checked-steps.ts';
+import type { Application } from './deployment.ts';
 import type { Job, JobInput } from './job.ts';
 import { node } from './library.ts';
 import type { Call } from './library.ts';
 
-export const methods = ['view', 'add', 'claim', 'count', 'order', 'chat', 'forget'];
+const methods = ['view', 'add', 'claim', 'count', 'order', 'chat', 'forget'];
 export const countedItems = 4;
 
 /** The user whose calls the application's `owner` turns down. Any other one can own a session. */
 export const blockedUser = 'mallory';
 
-export function ownerOf({ meta }: Call): string | undefined {
+function ownerOf({ meta }: Call): string | undefined {
   const user = meta['user'] ?? meta['http.authorization'];
   return user === blockedUser ? undefined : user;
 }
 
+export function ledgerApplication(books: Books): Application {
+  return {
+    newClass: (process, isNewer) => ledgerClass(books, process, isNewer),
+    options: { methods, owner: ownerOf },
+    forPages: { abandonable: methods },
+  };
+}
+
 /** Each change adds its job's label, and a handler with steps that gets to its end also adds its result. */
-export function ledgerClass(books: Books, process: VirtualProcess, isNewer: boolean): object {
+function ledgerClass(books: Books, process: VirtualProcess, isNewer: boolean): object {
   const work = async (job: Job): Promise<void> => {
     job.onPoint();
     if (books.draw.chance(0.4)) await process.sleep(books.draw.small(1, books.strikes(0.1) ? 7_000 : 100, 3));

@@ -1,9 +1,11 @@
 // The rules for what a store may be made to hold. They look at each write that takes effect, and at no holder.
-import { privateText } from './books.ts';
 import type { Books } from './books.ts';
+import { pool } from './deployment.ts';
 import type { Job } from './job.ts';
-import { noSession, recordedIn, startedIn } from './stored-session.ts';
-import type { StoredSession, Unsealer } from './stored-session.ts';
+import { assemble, noSession, recordedIn, startedIn } from './stored-session.ts';
+import type { Entries, StoredSession, Unsealer } from './stored-session.ts';
+
+export const sessionId = 'shared';
 
 /** The history of the world's session. */
 export class StoreAudit {
@@ -24,16 +26,12 @@ export class StoreAudit {
     return this.#openJobOf(this.present);
   }
 
-  /** Also for a write that does not take effect. */
-  checkSealed(value: string): void {
-    const blobs = value.match(/[\w+/-]{12,}/g) ?? [];
-    const texts = [value, ...blobs.map((blob) => Buffer.from(blob, 'base64').toString('latin1'))];
-    if (texts.some((text) => text.includes(privateText)))
-      this.#books.violation('the-store-sees-nothing', undefined, `it gets ${value}`);
-  }
-
-  onWritten(process: string, value: string): void {
-    const [before, after] = [this.present, this.#unsealer.read(value)];
+  onWritten(process: string, name: string, entries: Entries): void {
+    if (name.startsWith('#') && name !== this.present.callEntry) return;
+    const [before, after] = [
+      this.present,
+      this.#unsealer.read(assemble(entries, `${pool}/${sessionId}`).entry),
+    ];
     this.versions.push(after);
     this.#books.trace?.(`${process} stores ${this.#describe(after)}`);
     this.#checkState(before, after);

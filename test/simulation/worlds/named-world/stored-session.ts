@@ -3,16 +3,20 @@ import { nodeCookieCrypto } from '@rserpool/pool';
 
 const tagBytes = 16;
 
+export type Entries = ReadonlyMap<string, { readonly value: string }>;
+
 interface Entry {
   readonly state: string | null;
+  readonly callEntry?: string;
   readonly open?: {
     readonly holder: string;
     readonly isStopped: boolean;
     readonly untilMs: number;
     readonly steps?: string;
+    readonly parts?: readonly (readonly [writer: string, count: number])[];
     readonly journal: readonly string[];
   };
-  readonly next?: { readonly holder: string };
+  readonly next?: { readonly holder: string } | undefined;
   readonly ended: readonly { readonly outcome: string; readonly answer?: string }[];
   readonly endedCount: number;
 }
@@ -25,6 +29,40 @@ export interface StoredSession extends Entry {
 }
 
 export const noSession: StoredSession = { state: null, ended: [], endedCount: 0, lines: [], journalText: '' };
+
+export function isPart(name: string): boolean {
+  return name.startsWith('#call/') || name.startsWith('#journal/');
+}
+
+/** Whether the entry has anything that is as long as sealed data. */
+export function hasData(entries: Entries, name: string): boolean {
+  return /[\w+/]{22}/.test(entries.get(name)?.value ?? '');
+}
+
+/** @returns the session with its whole open call, the names of the parts that this takes, and one of them that is gone */
+export function assemble(
+  entries: Entries,
+  name: string,
+): { entry: Entry; parts: string[]; missing: string | undefined } {
+  const session = JSON.parse(entries.get(name)?.value ?? '') as Entry;
+  const { callEntry = '' } = session;
+  const call = hasData(entries, callEntry)
+    ? (JSON.parse(entries.get(callEntry)?.value ?? '') as Entry)
+    : session;
+  const { open, next } = call;
+  if (open === undefined) return { entry: session, parts: [], missing: undefined };
+  const older = (open.parts ?? []).flatMap(([writer, count]) =>
+    Array.from({ length: count }, (_, index) => `#journal/${writer}/${index}`),
+  );
+  const segments = older.flatMap((part) => entries.get(part)?.value.split('.') ?? []);
+  const isCallGone =
+    callEntry !== '' && call === session && entries.get(callEntry)?.value !== '{"version":2}';
+  return {
+    entry: { ...session, next, open: { ...open, journal: [...segments, ...open.journal] } },
+    parts: callEntry === '' ? older : [callEntry, ...older],
+    missing: isCallGone ? callEntry : older.find((part) => !hasData(entries, part)),
+  };
+}
 
 /** Knows what servers have encrypted, and so needs none of their keys. */
 export class Unsealer {
@@ -56,14 +94,13 @@ export class Unsealer {
     return text;
   }
 
-  read(value: string): StoredSession {
-    const entry = JSON.parse(value) as Entry;
+  read(entry: Entry): StoredSession {
     const lines = this.#linesOf(entry.state);
     const journalText = (entry.open?.journal ?? []).map((segment) => this.textOf(segment)).join('');
     return { ...entry, lines, journalText };
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     Object.assign(nodeCookieCrypto, { encryptAes256Gcm: this.#encrypt });
   }
 
