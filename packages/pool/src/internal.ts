@@ -87,7 +87,7 @@ export { poolUserChecks } from './pool-user/pool-user.ts';
 export { misspeltVariableTexts, warnAboutMisspeltVariables } from './options/misspelt-variables.ts';
 export { credentialStateKey } from './security/credential-files.ts';
 export { pemDecoding } from './security/text-file.ts';
-export { deferred, never, spread, waitAtMost } from './waiting.ts';
+export { deferred, never, spread, waitAtMost, waitFor } from './waiting.ts';
 export type { Deferred } from './waiting.ts';
 export { textWithoutCode } from './rserpool-error.ts';
 export { defaultProxyDrainMs, drainNewsMs } from './pool-element/server-clients.ts';

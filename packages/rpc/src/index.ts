@@ -29,6 +29,7 @@ export { deleteSession } from './named/delete-session.ts';
 export { abandon, resealSession, unfinished } from './named/session-functions.ts';
 export type { UnfinishedCall } from './named/session-functions.ts';
 export type { Store, StoreEntry } from './named/store.ts';
+export { sweep } from './named/sweep.ts';
 export { liveStream } from './server/live-stream.ts';
 export { removedStep, uninterrupted } from './steps/step-functions.ts';
 export { serve } from './server/serve.ts';

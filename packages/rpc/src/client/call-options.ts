@@ -44,7 +44,7 @@ export const attemptLimit: Check = check(
   (value) => value === Infinity || (Number.isInteger(value) && Number(value) >= 1),
 );
 
-const callChecks: Checks<CallOptions> = {
+export const callChecks: Checks<CallOptions> = {
   timeoutMs: milliseconds,
   signal: abortSignal,
   key: text,

@@ -2,7 +2,7 @@ import { encodeValue } from '@rserpool/rpc-engine';
 import type { CallSession, CallTry, EncodedValue, NamedSession } from '@rserpool/rpc-engine';
 import { performance } from '@rserpool/runtime';
 import type { CallOptions } from './call-options.ts';
-import type { CallingPool } from './calling-pool.ts';
+import type { CalledPool } from './called-pool.ts';
 import { ItemReader } from './item-reader.ts';
 import type { OutgoingCall } from './outgoing-call.ts';
 import { isParentCall } from '../calls/parent-call.ts';
@@ -17,7 +17,7 @@ export function wireKeyOf(pool: string, key: string, mark = ''): string {
 
 /** Where calls go. */
 export interface CallTarget {
-  readonly pool: CallingPool;
+  readonly pool: CalledPool;
   readonly session: CallSession | NamedSession | undefined;
   /** Set by a gateway, whose callers name a method of the service, and never one of the client. It goes in front of their keys. */
   readonly gatewayKeyMark?: string;

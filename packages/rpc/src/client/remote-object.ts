@@ -45,6 +45,8 @@ export interface RemoteParts extends CallTarget {
 type CallPurpose = Partial<Pick<CallRequest, 'isSave' | 'resumes'>>;
 
 const handlerOf = Symbol('handler');
+/** The property under which a client or a route has its pool. */
+export const poolKey = Symbol('pool');
 
 /** Gives an object every method. It is the handler of a proxy, and small, since a front end may hold a million sessions. */
 export class RemoteMethods implements ProxyHandler<object> {
@@ -65,6 +67,7 @@ export class RemoteMethods implements ProxyHandler<object> {
     if (name === 'close' || name === Symbol.asyncDispose) return () => this.#close();
     if (name === 'session') return openSession;
     if (name === handlerOf) return session && this;
+    if (name === poolKey) return openSession && this.#parts.pool;
     if (typeof name === 'symbol' || this.#isLocal(name)) return Reflect.get(target, name);
     return (input: unknown, options?: CallOptions) => this.call(name, input, options);
   }
@@ -109,7 +112,7 @@ export class RemoteMethods implements ProxyHandler<object> {
 
   async #close(): Promise<void> {
     const { pool, session } = this.#parts;
-    if (session === undefined) return pool.close();
+    if (session === undefined) return pool.close?.();
     const closed = new Promise<void>((resolve) => {
       if (session instanceof NamedSession) return session.close(resolve);
       session.close();

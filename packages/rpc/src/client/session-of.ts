@@ -5,7 +5,7 @@ import type { Checks } from '@rserpool/pool/internal';
 import { CallError } from '../calls/call-error.ts';
 import { invalid } from '../calls/entry-options.ts';
 import { sessionIdCheck } from '../named/store.ts';
-import type { CallingPool } from './calling-pool.ts';
+import type { CalledPool } from './called-pool.ts';
 import type { RemoteParts } from './remote-object.ts';
 import { readToken } from './session-token.ts';
 
@@ -44,7 +44,7 @@ const resumeChecks: Checks<ResumeOptions> = {
  * @internal
  */
 export function sessionOf(
-  pool: CallingPool,
+  pool: CalledPool,
   given: ResumeOptions = {},
 ): RemoteParts & { readonly session: CallSession } {
   // Whoever passes a token or a visitor's name expects to get that session back.
@@ -67,7 +67,7 @@ export function sessionOf(
 
 /** @throws RSerPoolError invalid-argument */
 export function namedSessionOf(
-  pool: CallingPool,
+  pool: CalledPool,
   holder: HolderParts,
   given: NamedSessionOptions | undefined,
 ): RemoteParts {

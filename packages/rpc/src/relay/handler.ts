@@ -1,3 +1,4 @@
+import type { HolderParts } from '@rserpool/rpc-engine';
 import { ErrorCode, RSerPoolError } from '@rserpool/pool';
 import { consoleLog, guardedLog, isEmptyGuard } from '@rserpool/pool/internal';
 import type { Given } from '@rserpool/pool/internal';
@@ -24,6 +25,8 @@ import { localClient } from './local-pool.ts';
 import { readOrigin } from './origins.ts';
 import { PageRelay } from './page-relay.ts';
 import { RouteDrain } from './route-drain.ts';
+import { routeSessions } from './route-sessions.ts';
+import type { RouteSessions } from './route-sessions.ts';
 import { webRoute } from './web-route.ts';
 
 /** What `handler` returns. `connect<typeof route>` has the chosen methods. */
@@ -77,16 +80,17 @@ export function handler<H extends object, Options = unknown, Schemas = unknown, 
   handlers: H & Checked<H, Schemas, Exact>,
   options: CheckedOptions<HandlerOptions<H, ContextOf<H>>, H, Options, Schemas> &
     StrictlyChecked<Exact, Options>,
-): RouteHandler<ServedApi<H, Options, Schemas>> {
+): RouteHandler<ServedApi<H, Options, Schemas>> &
+  ('store' extends keyof Options ? RouteSessions<ServedApi<H, Options, Schemas>> : unknown) {
   const checked = checkEntryOptions<HandlerOptions<object, unknown>>('handler', options, handlerChecks, [
     'pool',
     'methods',
   ]);
-  return routeOf(handlers, checked);
+  return routeOf(handlers, checked) as never; // only the caller's types say which methods its sessions have
 }
 
 /** A server, its client and a relay, all in this process. */
-function routeOf(handlers: object, options: Given<HandlerOptions<object, unknown>>): RouteHandler<never> {
+function routeOf(handlers: object, options: Given<HandlerOptions<object, unknown>>): RouteHandler {
   const { pool: name, store, origins = [], forwardHeaders = ['authorization', 'cookie'] } = options;
   const log = guardedLog(options.log ?? consoleLog);
   const host = backgroundContext(options).run(() => new NodeHost(log));
@@ -107,17 +111,26 @@ function routeOf(handlers: object, options: Given<HandlerOptions<object, unknown
     sealing: service.newState && keys,
     isRelayDraining: (): boolean => drain.hasBegun,
   });
-  const relay = new PageRelay(options, store && holderPartsOf(client, name, store));
-  const drain = new RouteDrain({ host, relay, work: service.steps.work }, options);
+  const holder = store && holderPartsOf(client, name, store);
+  const relay = new PageRelay(options, holder);
+  // A drain moves the calls of pages to other instances, so it needs those of server code apart.
+  const ownCalls: HolderParts['calls'] = new Set();
+  const drain = new RouteDrain({ host, relay, ownCalls, work: service.steps.work }, options);
+  const missingKeyAdvice = keys.isKeyless ? keys.advice : undefined;
+  const sessions = routeSessions(
+    { name, host, client, store },
+    holder && { ...holder, calls: ownCalls },
+    missingKeyAdvice,
+  );
   const route = webRoute({
     relay,
     pool: { name, host, client, logger: 'server' },
     callers,
     origins: allowedOrigins,
     hasOwners: service.hasOwners,
-    missingKeyAdvice: keys.isKeyless ? keys.advice : undefined,
+    missingKeyAdvice,
   });
-  return Object.assign(route, { drain: (timeoutMs?: number) => drain.byApplication(timeoutMs) });
+  return Object.assign(route, sessions, { drain: (timeoutMs?: number) => drain.byApplication(timeoutMs) });
 }
 
 function checkFitsStore({ newState, hasOwners }: Handlers): void {

@@ -1,3 +1,5 @@
+import { closeCalls } from '@rserpool/rpc-engine';
+import type { HolderParts } from '@rserpool/rpc-engine';
 import type { Host } from '@rserpool/pool-engine';
 import {
   Departure,
@@ -10,11 +12,12 @@ import {
   workShare,
 } from '@rserpool/pool/internal';
 import type { Initiator, Leaver, SignalOptions } from '@rserpool/pool/internal';
-import { AsyncContext, nextTurn } from '@rserpool/runtime';
+import { AsyncContext, nextTurn, sleep } from '@rserpool/runtime';
 import type { PageRelay } from './page-relay.ts';
 
 /** The part of a drain's time after which streams move, as with `serve`. */
 const streamShare = 0.5;
+const pollMs = 10;
 
 /** A hot reload may evaluate this package again. All copies use the function of the first, so that the process keeps one listener. */
 const sharedKey = Symbol.for('rserpool.route-signals.1');
@@ -27,6 +30,8 @@ const collected = new FinalizationRegistry<AbortController>((watching) => watchi
 interface DrainParts {
   readonly host: Host;
   readonly relay: PageRelay;
+  /** The calls of `route.session`. No other instance can take them over, so they may still begin during a drain. */
+  readonly ownCalls: HolderParts['calls'];
   /** Running steps, and handlers that are unwinding. */
   readonly work: ReadonlySet<Promise<unknown>>;
 }
@@ -82,22 +87,24 @@ export class RouteDrain {
 
   /** @param replaced aborted when the application's own drain takes over */
   async #drain(timeoutMs: number, replaced?: AbortSignal): Promise<void> {
-    const { host, relay, work } = this.#parts;
+    const { host, relay, ownCalls } = this.#parts;
     const over = deferred();
     const timers = [
       host.setTimer(streamShare * timeoutMs, () => relay.moveRuns('streams')),
       host.setTimer(workShare * timeoutMs, () => relay.moveRuns('all')),
+      host.setTimer(workShare * timeoutMs, () => closeCalls(ownCalls, () => undefined)),
       host.setTimer(timeoutMs, () => over.resolve()),
     ];
     replaced?.addEventListener('abort', () => over.resolve());
     relay.turnPagesAway();
-    await Promise.race([over.promise, finishWork(relay, work)]);
+    await Promise.race([over.promise, finishWork(this.#parts, host.nowMs() + timeoutMs)]);
     for (const timer of timers) timer.cancel();
   }
 }
 
-async function finishWork(relay: PageRelay, work: DrainParts['work']): Promise<void> {
+async function finishWork({ host, relay, ownCalls, work }: DrainParts, limitAtMs: number): Promise<void> {
   await relay.runsEnded();
+  while (ownCalls.size > 0 && host.nowMs() < limitAtMs) await sleep(pollMs);
   // The server learns of a run's end in a later turn, and the framework has yet to send the last frames.
   await nextTurn().then(nextTurn);
   await waitUntilEmpty(work, Infinity);
