@@ -27,7 +27,7 @@ export { measureJson, textHeapBytes } from './json-measure.ts';
 export type { JsonMeasure } from './json-measure.ts';
 export { MemoryBudget } from './memory-budget.ts';
 export type { InputBudgets } from './memory-budget.ts';
-export type { HolderParts, StoredValue, StorePort, StoreResult } from './named/holder-parts.ts';
+export type { ClosableCall, HolderParts, StoredValue, StorePort, StoreResult } from './named/holder-parts.ts';
 export { NamedCall } from './named/named-call.ts';
 export type { CallTry, MissedCalls } from './named/call-try.ts';
 export { abandonMethod, isHolderMethod, sessionIdMeta, unfinishedMethod } from './named/named-protocol.ts';

@@ -2,7 +2,7 @@ import { encodeValue } from '@rserpool/rpc-engine';
 import type { CallSession, CallTry, EncodedValue, NamedSession } from '@rserpool/rpc-engine';
 import { performance } from '@rserpool/runtime';
 import type { CallOptions } from './call-options.ts';
-import type { CalledPool } from './called-pool.ts';
+import type { CallingPool } from './calling-pool.ts';
 import { ItemReader } from './item-reader.ts';
 import type { OutgoingCall } from './outgoing-call.ts';
 import { isParentCall } from '../calls/parent-call.ts';
@@ -14,6 +14,11 @@ import { Upload } from './upload.ts';
 export function wireKeyOf(pool: string, key: string, mark = ''): string {
   return mark + JSON.stringify([pool, key]);
 }
+
+/** What calls need of their client. A `handler` has these parts too, for its in-process server. */
+export type CalledPool = Pick<CallingPool, 'name' | 'host' | 'client' | 'holder' | 'store' | CallingParts> &
+  Partial<Pick<CallingPool, 'hooks' | 'close'>>;
+type CallingParts = 'timeoutMs' | 'timers' | 'waitingHooks' | 'obstacleOf';
 
 /** Where calls go. */
 export interface CallTarget {

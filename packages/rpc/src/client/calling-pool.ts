@@ -1,11 +1,18 @@
 import { CallClient, closeCalls } from '@rserpool/rpc-engine';
-import type { CallSession, HolderParts } from '@rserpool/rpc-engine';
+import type { CallSession, HolderParts, NamedSession } from '@rserpool/rpc-engine';
 import type { ElementSelector, FailoverCompleted, Timer } from '@rserpool/pool-engine';
 import { ErrorCode, PoolUser, RSerPoolError } from '@rserpool/pool';
 import type { PoolUserOptions } from '@rserpool/pool';
 import { consoleLog, guarded, guardedLog, pick } from '@rserpool/pool/internal';
 import type { ElementAttempts, Given } from '@rserpool/pool/internal';
-import { type AsyncContext, onAbort, queueMicrotask } from '@rserpool/runtime';
+import {
+  type AsyncContext,
+  clearTimeout,
+  onAbort,
+  queueMicrotask,
+  setImmediate,
+  setTimeout,
+} from '@rserpool/runtime';
 import { NodeHost } from '@rserpool/transport';
 import { poolHandle } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
@@ -14,8 +21,6 @@ import type { ClientHook } from '../calls/hooks.ts';
 import { addClient, removeClient } from '../calls/hot-reload.ts';
 import { holderPartsOf } from '../named/store.ts';
 import type { Store } from '../named/store.ts';
-import { realTimers } from './called-pool.ts';
-import type { CalledPool, WaitingHooks } from './called-pool.ts';
 
 export interface CallingPoolOptions {
   readonly timeoutMs: number;
@@ -32,21 +37,29 @@ export interface CallingPoolOptions {
   readonly background: AsyncContext;
 }
 
+export interface WaitingHooks {
+  readonly session: CallSession | NamedSession | undefined;
+  onClose(): void;
+}
+
 /** Servers that have joined get calls after this time at the latest. */
 const defaultStaleCacheMs = 1_000;
 const explainAfterMs = 1_500;
 
 /** Runs the engine of a client on a pool user, which starts at the first call. */
-export class CallingPool implements CalledPool, ElementSelector {
+export class CallingPool implements ElementSelector {
   readonly name: string;
   readonly timeoutMs: number;
+  /** The option `around`, with the outermost hook first. */
   readonly hooks: readonly ClientHook[] | undefined;
   readonly host: NodeHost;
-  readonly timers = realTimers;
+  /** For the timeouts of calls. Unlike the host's, they can be refreshed. A simulated world brings its own. */
+  readonly timers = { setTimeout, clearTimeout, setImmediate };
   readonly client: CallClient;
   readonly store: Store | undefined;
   /** Defined with the option `store`. */
   readonly holder: HolderParts | undefined;
+  /** The calls that wait for a hook, and that closing their session or this client interrupts. */
   readonly waitingHooks = new Set<WaitingHooks>();
   readonly #background: AsyncContext;
   readonly #newUser: () => PoolUser;
@@ -149,6 +162,7 @@ export class CallingPool implements CalledPool, ElementSelector {
     this.#attempts?.selector.reportFailure(...report);
   }
 
+  /** What the calls of a session wait for. */
   obstacleOf(session: Pick<CallSession, 'obstacle'>): string {
     const { event, text } = (this.#attempts ?? this.#user).obstacle;
     return session.obstacle ?? `${event}: ${text}`;

@@ -9,7 +9,6 @@ import type { ClientHook } from '../calls/hooks.ts';
 import { storeCheck } from '../named/store.ts';
 import type { Store } from '../named/store.ts';
 import { attemptLimit } from './call-options.ts';
-import { defaultTimeoutMs } from './called-pool.ts';
 import { CallingPool } from './calling-pool.ts';
 import type { CallingPoolOptions } from './calling-pool.ts';
 import type { Pool } from './client-types.ts';
@@ -123,7 +122,7 @@ function callingPoolOf(
 ): CallingPool {
   poolName(pool, 'pool');
   const {
-    timeoutMs = defaultTimeoutMs,
+    timeoutMs = 10_000,
     silenceTimeoutMs = 5_000,
     maxDeliveryAttempts,
     onFailover,

@@ -2,7 +2,7 @@ import { callFailures } from '@rserpool/rpc-engine';
 import { ErrorCode } from '@rserpool/pool';
 import { nextTurn, onAbort, performance } from '@rserpool/runtime';
 import type { CallTries } from './call-tries.ts';
-import type { WaitingHooks } from './called-pool.ts';
+import type { WaitingHooks } from './calling-pool.ts';
 import { longestTimerMs } from './outgoing-call.ts';
 import type { OutgoingCall } from './outgoing-call.ts';
 

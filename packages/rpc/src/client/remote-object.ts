@@ -45,8 +45,6 @@ export interface RemoteParts extends CallTarget {
 type CallPurpose = Partial<Pick<CallRequest, 'isSave' | 'resumes'>>;
 
 const handlerOf = Symbol('handler');
-/** The property under which a client or a route has its pool. */
-export const poolKey = Symbol('pool');
 
 /** Gives an object every method. It is the handler of a proxy, and small, since a front end may hold a million sessions. */
 export class RemoteMethods implements ProxyHandler<object> {
@@ -58,6 +56,10 @@ export class RemoteMethods implements ProxyHandler<object> {
     this.#hooked = parts.pool.hooks && new HookedCalls(parts.pool.hooks);
   }
 
+  get pool(): CallTarget['pool'] {
+    return this.#parts.pool;
+  }
+
   get isNamed(): boolean {
     return this.#parts.session instanceof NamedSession;
   }
@@ -67,7 +69,6 @@ export class RemoteMethods implements ProxyHandler<object> {
     if (name === 'close' || name === Symbol.asyncDispose) return () => this.#close();
     if (name === 'session') return openSession;
     if (name === handlerOf) return session && this;
-    if (name === poolKey) return openSession && this.#parts.pool;
     if (typeof name === 'symbol' || this.#isLocal(name)) return Reflect.get(target, name);
     return (input: unknown, options?: CallOptions) => this.call(name, input, options);
   }

@@ -5,7 +5,7 @@ import type { Checks } from '@rserpool/pool/internal';
 import { CallError } from '../calls/call-error.ts';
 import { invalid } from '../calls/entry-options.ts';
 import { sessionIdCheck } from '../named/store.ts';
-import type { CalledPool } from './called-pool.ts';
+import type { CalledPool } from './call-request.ts';
 import type { RemoteParts } from './remote-object.ts';
 import { readToken } from './session-token.ts';
 

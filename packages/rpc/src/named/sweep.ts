@@ -1,11 +1,9 @@
 import { ErrorCode } from '@rserpool/pool';
-import { checkOptions, waitFor, wrongArgument } from '@rserpool/pool/internal';
+import { checkOptions, waitFor } from '@rserpool/pool/internal';
 import { messageOf } from '@rserpool/runtime';
 import { invalid } from '../calls/entry-options.ts';
-import { callChecks } from '../client/call-options.ts';
-import type { CallOptions } from '../client/call-options.ts';
-import type { CalledPool } from '../client/called-pool.ts';
-import { methodsOfSession, poolKey } from '../client/remote-object.ts';
+import { type CallOptions, callChecks } from '../client/call-options.ts';
+import { methodsOfSession } from '../client/remote-object.ts';
 import type { NamedSessionOptions } from '../client/session-of.ts';
 
 const concurrentSessions = 8;
@@ -19,22 +17,19 @@ const concurrentSessions = 8;
  * @throws RSerPoolError `invalid-argument` without `listUnfinished`, or `timeout` or `aborted` while it waits for the list; or the store's error
  * @example
  * ```ts
- * import { connect, type Store, sweep } from 'rserpool/rpc';
+ * import { type Sessions, sweep } from 'rserpool/rpc';
  *
- * declare const store: Store;
- *
- * const orders = connect<new () => object>('orders', { store });
- * const { finished, failed } = await sweep(orders, { meta: { user: 'sweeper' } });
- * console.log(`${finished.length} finished, ${failed.length} failed`);
+ * declare const orders: Sessions<object>;
+ * export const { finished, failed } = await sweep(orders, { meta: { service: 'sweeper' } });
  * ```
  */
 export async function sweep(
   holder: { session(options: NamedSessionOptions): object },
   options: Pick<CallOptions, 'meta' | 'signal' | 'timeoutMs'> = {},
 ): Promise<{ finished: string[]; failed: { id: string; error: Error }[] }> {
-  const pool = Reflect.get(Object(holder) as object, poolKey) as CalledPool | undefined;
-  if (pool?.store === undefined) throw wrongArgument('sweep', "a client or a handler with a 'store'", holder);
-  if (pool.store.listUnfinished === undefined)
+  const methodsOf = (id: string) => methodsOfSession('sweep', holder.session({ id }));
+  const { pool } = methodsOf('any'); // does no I/O, and throws without a store
+  if (pool.store?.listUnfinished === undefined)
     throw invalid("sweep: the store has no method 'listUnfinished'. Add it, as the manual's stores do.");
   const { meta, signal, timeoutMs } = callChecks;
   const given = checkOptions('sweep', options, { meta, signal, timeoutMs });
@@ -45,16 +40,13 @@ export async function sweep(
     signal: given.signal,
     obstacle: () => ({ code: ErrorCode.timeout, event: 'store slow', text: "no answer to 'listUnfinished'" }),
   });
-  const ids = new Set(
-    names.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length)),
-  );
   const result: Awaited<ReturnType<typeof sweep>> = { finished: [], failed: [] };
-  const remaining = ids.values(); // shared by the workers
+  const remaining = names.values().filter((name) => name.startsWith(prefix)); // shared by the workers
   const work = async (): Promise<void> => {
-    for (const id of remaining) {
+    for (const name of remaining) {
+      const id = name.slice(prefix.length);
       try {
-        const methods = methodsOfSession('sweep', holder.session({ id }));
-        if ((await methods.call('$finish', undefined, given)) === true) result.finished.push(id);
+        if ((await methodsOf(id).call('$finish', undefined, given)) === true) result.finished.push(id);
       } catch (error) {
         result.failed.push({ id, error: error as Error });
         pool.host.log('warn', 'sweep failed', { text: messageOf(error), pool: pool.name, session: id });

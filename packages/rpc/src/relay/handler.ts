@@ -1,4 +1,4 @@
-import type { HolderParts } from '@rserpool/rpc-engine';
+import type { ClosableCall } from '@rserpool/rpc-engine';
 import { ErrorCode, RSerPoolError } from '@rserpool/pool';
 import { consoleLog, guardedLog, isEmptyGuard } from '@rserpool/pool/internal';
 import type { Given } from '@rserpool/pool/internal';
@@ -25,8 +25,7 @@ import { localClient } from './local-pool.ts';
 import { readOrigin } from './origins.ts';
 import { PageRelay } from './page-relay.ts';
 import { RouteDrain } from './route-drain.ts';
-import { routeSessions } from './route-sessions.ts';
-import type { RouteSessions } from './route-sessions.ts';
+import { type RouteSessions, routeSessions } from './route-sessions.ts';
 import { webRoute } from './web-route.ts';
 
 /** What `handler` returns. `connect<typeof route>` has the chosen methods. */
@@ -114,14 +113,11 @@ function routeOf(handlers: object, options: Given<HandlerOptions<object, unknown
   const holder = store && holderPartsOf(client, name, store);
   const relay = new PageRelay(options, holder);
   // A drain moves the calls of pages to other instances, so it needs those of server code apart.
-  const ownCalls: HolderParts['calls'] = new Set();
+  const ownCalls = new Set<ClosableCall>();
+  const ownHolder = holder && { ...holder, calls: ownCalls };
   const drain = new RouteDrain({ host, relay, ownCalls, work: service.steps.work }, options);
   const missingKeyAdvice = keys.isKeyless ? keys.advice : undefined;
-  const sessions = routeSessions(
-    { name, host, client, store },
-    holder && { ...holder, calls: ownCalls },
-    missingKeyAdvice,
-  );
+  const session = routeSessions({ name, host, client, store, holder: ownHolder }, missingKeyAdvice);
   const route = webRoute({
     relay,
     pool: { name, host, client, logger: 'server' },
@@ -130,7 +126,7 @@ function routeOf(handlers: object, options: Given<HandlerOptions<object, unknown
     hasOwners: service.hasOwners,
     missingKeyAdvice,
   });
-  return Object.assign(route, sessions, { drain: (timeoutMs?: number) => drain.byApplication(timeoutMs) });
+  return Object.assign(route, { session, drain: (timeoutMs?: number) => drain.byApplication(timeoutMs) });
 }
 
 function checkFitsStore({ newState, hasOwners }: Handlers): void {

@@ -1,5 +1,4 @@
-import { closeCalls } from '@rserpool/rpc-engine';
-import type { HolderParts } from '@rserpool/rpc-engine';
+import { type ClosableCall, closeCalls } from '@rserpool/rpc-engine';
 import type { Host } from '@rserpool/pool-engine';
 import {
   Departure,
@@ -31,7 +30,7 @@ interface DrainParts {
   readonly host: Host;
   readonly relay: PageRelay;
   /** The calls of `route.session`. No other instance can take them over, so they may still begin during a drain. */
-  readonly ownCalls: HolderParts['calls'];
+  readonly ownCalls: ReadonlySet<ClosableCall>;
   /** Running steps, and handlers that are unwinding. */
   readonly work: ReadonlySet<Promise<unknown>>;
 }

@@ -2,14 +2,14 @@ import { callFailures, textOfValue } from '@rserpool/rpc-engine';
 import type { CallFailure } from '@rserpool/rpc-engine';
 import type { WireError } from '../browser/frames.ts';
 import { CallError, originOf } from '../calls/call-error.ts';
-import type { CalledPool } from '../client/called-pool.ts';
+import type { CallingPool } from '../client/calling-pool.ts';
 import { shownOf, withoutAddresses } from './api-error.ts';
 import type { Logger } from './api-error.ts';
 
 const connectionAdvice =
   ' If one page makes more than six calls at once over HTTP/1.1, use HTTP/2 or make fewer calls instead: its queued calls take the connections that its calls with steps need to continue.';
 
-export interface RelayedPool extends Pick<CalledPool, 'name' | 'host' | 'client'> {
+export interface RelayedPool extends Pick<CallingPool, 'name' | 'host' | 'client'> {
   /** Whose log has the text of an exception. Default: the gateway's. */
   readonly logger?: Logger;
 }

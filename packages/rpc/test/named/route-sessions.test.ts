@@ -29,7 +29,7 @@ class Wallet {
     this.cents += cents;
   }
   async payOut(cents: number, { step, context }: Call<During>): Promise<number> {
-    for (const name of ['pay', 'mail']) await step(name, async () => void (await context(name)));
+    for (const name of ['pay', 'mail']) await step(name, () => context(name));
     return (this.cents -= cents);
   }
   statement(): number[] {
@@ -74,8 +74,10 @@ test('it has the listed methods, and only with a store', async () => {
   await expect((wallet as unknown as Wallet).statement()).rejects.toMatchObject({ code: 'unknown-method' });
   expect(() => wallets.session({ id: '' })).toThrow('1 to 200 characters');
   const plain = handler(Wallet, { pool: 'wallets', methods: ['balance'], key });
-  // @ts-expect-error -- it has no store
-  expect(() => void plain.session({ id: 'ada' })).toThrow("the handler needs the option 'store'");
+  expectTypeOf(plain).not.toHaveProperty('session');
+  expect(() => (plain as unknown as typeof wallets).session({ id: 'ada' })).toThrow(
+    "the handler needs the option 'store'",
+  );
 });
 
 test('without a state key, its calls fail and store nothing', async () => {
