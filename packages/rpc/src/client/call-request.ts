@@ -15,9 +15,14 @@ export function wireKeyOf(pool: string, key: string, mark = ''): string {
   return mark + JSON.stringify([pool, key]);
 }
 
+/** What calls need of their client. A `handler` has these parts too, for its in-process server. */
+export type CalledPool = Pick<CallingPool, 'name' | 'host' | 'client' | 'holder' | 'store' | CallingParts> &
+  Partial<Pick<CallingPool, 'hooks' | 'close'>>;
+type CallingParts = 'timeoutMs' | 'timers' | 'waitingHooks' | 'obstacleOf';
+
 /** Where calls go. */
 export interface CallTarget {
-  readonly pool: CallingPool;
+  readonly pool: CalledPool;
   readonly session: CallSession | NamedSession | undefined;
   /** Set by a gateway, whose callers name a method of the service, and never one of the client. It goes in front of their keys. */
   readonly gatewayKeyMark?: string;

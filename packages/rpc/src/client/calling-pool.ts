@@ -56,6 +56,7 @@ export class CallingPool implements ElementSelector {
   /** For the timeouts of calls. Unlike the host's, they can be refreshed. A simulated world brings its own. */
   readonly timers = { setTimeout, clearTimeout, setImmediate };
   readonly client: CallClient;
+  readonly store: Store | undefined;
   /** Defined with the option `store`. */
   readonly holder: HolderParts | undefined;
   /** The calls that wait for a hook, and that closing their session or this client interrupts. */
@@ -80,6 +81,7 @@ export class CallingPool implements ElementSelector {
     this.name = name;
     this.timeoutMs = timeoutMs;
     this.hooks = options.hooks;
+    this.store = options.store;
     this.#background = background;
     this.host = background.run(() => new NodeHost(log));
     this.#newUser = () => background.run(() => new PoolUser({ defaultStaleCacheMs, ...user, log }));
