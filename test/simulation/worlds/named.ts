@@ -3,7 +3,7 @@ import { integerFrom, numberFrom, readOptions } from '../../../scripts/command-l
 import type { NamedWorldResult } from './named-world/run-named-world.ts';
 import { huntOptions, print, runOne, runSeeds, seedRange } from './run-seeds.ts';
 
-const help = `Node clients and pages share a named session, in worlds drawn from seeds: processes die, the store fails, and every change must count once.
+const help = `Node clients and pages share named sessions, in worlds drawn from seeds: processes die, the store fails, and every change and payment must count once.
 
   npm run named-worlds -- [--seeds 2000] [--from 1]    many; stops at the first broken promise
   npm run named-worlds -- --seed N [--trace]           one; with every call, write and fault of it

@@ -23,6 +23,8 @@ export class Books {
   readonly counts: Record<string, number> = {};
   readonly trace: ((text: string) => void) | undefined;
   readonly jobs: Job[] = [];
+  /** Large states and results need `#call/` and `#journal/` entries. */
+  readonly paddingBytes: { readonly state: number; readonly result: number };
   phase: Phase = 'calm';
   /** Without them, only users disturb the world. */
   hasFaults = true;
@@ -37,6 +39,7 @@ export class Books {
     this.processes = processes;
     this.world = processes.spawn();
     this.draw = new Draw(processes.clock.randomStream('named'));
+    this.paddingBytes = { state: this.draw.oneOf(0, 0, 15_000), result: this.draw.oneOf(0, 0, 5_000) };
     this.trace = print && ((text) => print(`${this.nowMs.toFixed(3)} ${text}`));
   }
 

@@ -101,7 +101,7 @@ export class CheckedSteps implements Effects {
         await this.#takeLong(name, step, outlastsStop);
       else if (books.draw.chance(0.5)) await process.sleep(books.draw.small(1, 100, 2));
       if (books.strikes(0.01)) throw new Error('connection reset');
-      return { value: await act(), note: privateText };
+      return { value: await act(), note: privateText.padEnd(books.paddingBytes.result) };
     });
     return value;
   }

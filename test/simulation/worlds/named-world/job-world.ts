@@ -41,7 +41,14 @@ export class JobWorld {
   }
 
   async run(disturbedMs: number): Promise<void> {
-    using _ = this.#unsealer;
+    try {
+      await this.#run(disturbedMs);
+    } finally {
+      this.#unsealer.close();
+    }
+  }
+
+  async #run(disturbedMs: number): Promise<void> {
     const [books, stage] = [this.#books, this.#stage];
     const { draw } = books;
     await stage.startServices();

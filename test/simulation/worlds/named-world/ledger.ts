@@ -44,6 +44,7 @@ function ledgerClass(books: Books, process: VirtualProcess, isNewer: boolean): o
 
   class Ledger {
     lines: string[] = [];
+    notes = ' '.repeat(books.paddingBytes.state);
 
     view(): string[] {
       return this.lines;

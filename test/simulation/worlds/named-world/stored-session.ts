@@ -100,7 +100,7 @@ export class Unsealer {
     return { ...entry, lines, journalText };
   }
 
-  [Symbol.dispose](): void {
+  close(): void {
     Object.assign(nodeCookieCrypto, { encryptAes256Gcm: this.#encrypt });
   }
 

@@ -4,7 +4,7 @@ import { privateText } from '../books.ts';
 import type { Books } from '../books.ts';
 import type { Application } from '../deployment.ts';
 import { node } from '../library.ts';
-import type { Call } from '../library.ts';
+import type { Call, Step } from '../library.ts';
 import type { Booking, Ledger, OrderInput, Statement } from './ledger.ts';
 
 const pageMethods = ['statement', 'pay', 'adjust', 'closeOut', 'ask', 'annotate'];
@@ -17,51 +17,39 @@ export function walletApplication(books: Books, ledger: Ledger): Application {
     call.payer = call.meta['user'] ?? call.meta['http.authorization'] ?? '';
     return next();
   };
-  const notesBytes = books.draw.oneOf(0, 0, 15_000);
   return {
-    newClass: (process) => walletClass(books, ledger, process, notesBytes),
+    newClass: (process) => walletClass(books, ledger, process),
     options: { methods: [...pageMethods, 'chargeBack'], owner: () => 'family', around },
     forPages: { methods: pageMethods, abandonable: ['ask'] },
   };
 }
 
-function walletClass(books: Books, ledger: Ledger, process: VirtualProcess, notesBytes: number): object {
-  const pay = (
-    input: OrderInput,
-    step: number,
-    call: UserCall,
-    onPaid?: (key: string) => void,
-  ): Promise<string> =>
-    call.step(`payment ${step}`, ({ key }) => provide(input, step, key, call.payer ?? '', onPaid), {
-      retries: 2,
-    });
-
+function walletClass(books: Books, ledger: Ledger, process: VirtualProcess): object {
+  const { draw } = books;
   /** The provider is slow, and for a third of the orders unreliable, both before and after it has paid. */
-  const provide = async (
-    input: OrderInput,
-    step: number,
-    key: string,
-    user: string,
-    onPaid?: (key: string) => void,
-  ): Promise<string> => {
-    const { draw } = books;
+  const pay = (input: OrderInput, step: number, call: UserCall, statement?: Statement): Promise<string> => {
     const order = ledger.orderOf(input);
-    const failureShare = books.phase === 'disturbed' && input.id % 3 === 0 ? 0.7 / input.steps : 0;
-    books.trace?.(`order ${input.id}: ${process.address} starts step ${step} for ${user} with ${key}`);
-    ledger.onAttempt(order, step);
-    if (draw.chance(failureShare)) throw new Error('connection refused');
-    ledger.onPayment(order, step, key, user);
-    onPaid?.(key);
-    if (books.phase !== 'calm')
-      await process.sleep(draw.small(0, draw.chance(0.01) ? 6_500 : 600 / input.steps, 3));
-    if (draw.chance(failureShare)) throw new Error('connection reset');
-    return privateText.padEnd(input.receiptBytes);
+    const attempt = async ({ key }: Step): Promise<string> => {
+      const failureShare = books.phase === 'disturbed' && input.id % 3 === 0 ? 0.7 / input.steps : 0;
+      books.trace?.(
+        `order ${input.id}: ${process.address} starts step ${step} for ${call.payer} with ${key}`,
+      );
+      ledger.onAttempt(order, step);
+      if (draw.chance(failureShare)) throw new Error('connection refused');
+      ledger.onPayment(order, step, key, call.payer ?? '');
+      if (statement !== undefined) ledger.onStatement(key, statement);
+      const maxMs = draw.chance(0.01) ? 6_500 : 600 / input.steps;
+      if (books.phase !== 'calm') await process.sleep(draw.small(0, maxMs, 3));
+      if (draw.chance(failureShare)) throw new Error('connection reset');
+      return privateText.padEnd(input.receiptBytes);
+    };
+    return call.step(`payment ${step}`, attempt, { retries: 2 });
   };
 
   return class Wallet {
     cents = 0;
     bookings: Booking[] = [];
-    notes = ' '.repeat(notesBytes);
+    notes = ' '.repeat(books.paddingBytes.state);
 
     statement(): Statement {
       return { cents: this.cents, bookings: this.bookings };
@@ -93,7 +81,7 @@ function walletClass(books: Books, ledger: Ledger, process: VirtualProcess, note
     /** Pays out the balance, and leaves the last statement with the provider. */
     async closeOut(input: OrderInput, call: Call): Promise<string> {
       this.adjust({ ...input, cents: -this.cents }, call);
-      await pay(input, 0, call, (key) => ledger.onStatement(key, this.statement()));
+      await pay(input, 0, call, this.statement());
       node.deleteSession(call);
       return 'booked';
     }
