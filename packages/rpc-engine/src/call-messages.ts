@@ -193,6 +193,8 @@ export interface Welcome {
   readonly hasOwners?: boolean | undefined;
   /** Always true. A client of 1.0.0 brings no named session to a server without it. */
   readonly hasNames?: boolean | undefined;
+  /** A replay gets the data of the call's first caller. Always true, except at a server of 1.0.0. */
+  readonly keepsCallers?: boolean | undefined;
   /** The server's label `host`, for error messages. */
   readonly hostName?: string | undefined;
   /** Whether a client may compare this server with others, and overrule the policy. */
@@ -250,6 +252,8 @@ export interface AnswerDetails {
   readonly opens?: 'new' | 'held' | undefined;
   /** With `opens`: the journal belongs to the session's state. */
   readonly ofState?: boolean | undefined;
+  /** With a new journal in a named session: equal for calls with the same method and input, and tells nothing of either. */
+  readonly fingerprint?: string | undefined;
   /** In `journal`: the handler waits for `held`, and for `take` with this many items. */
   readonly awaits?: number | undefined;
   /** With `awaits`: `held` has to cover all segments so far. */
@@ -260,6 +264,8 @@ export interface AnswerDetails {
   readonly delayed?: boolean | undefined;
   /** In `progress`, just before the end of a call in a named session. The value is the sealed answer, if there is one. */
   readonly verdict?: Verdict | undefined;
+  /** With `verdict`: the finished keys that have left the state, for the holder to store. */
+  readonly movedKeys?: readonly string[] | undefined;
   /** At the end of a call: its journal is of no further use. */
   readonly finished?: boolean | undefined;
 }
@@ -313,7 +319,8 @@ const isMeta: Test = (value) => isRecord(value) && Object.values(value).every(is
 const isList = (value: unknown, each: Test): boolean => Array.isArray(value) && value.every(each);
 const isMaybe = (value: unknown, test: Test): boolean => value === undefined || test(value);
 const isDeparture: Test = (value) => isRecord(value) && isCount(value['items']);
-const isNamedHead: Test = (value) => isRecord(value) && isText(value['call']);
+const isNamedHead: Test = (value) =>
+  isRecord(value) && isText(value['call']) && isMaybe(value['otherKeyEntry'], isText);
 const isStatus: Test = (value) =>
   isRecord(value) && isMaybe(value['text'], isText) && isFlag(value['holdsTimeout']);
 
@@ -373,6 +380,8 @@ function isReply(head: Fields): head is Fields & CallReply {
         isCount(head['state']) &&
         isMaybe(head['history'], isHistoryName) &&
         isMaybe(head['resume'], isText) &&
+        isMaybe(head['fingerprint'], isText) &&
+        isList(head['movedKeys'] ?? [], isText) &&
         isMaybe(head['status'], isStatus)
       );
     case 'welcome': {

@@ -30,11 +30,20 @@ export type { InputBudgets } from './memory-budget.ts';
 export type { HolderParts, StoredValue, StorePort, StoreResult } from './named/holder-parts.ts';
 export { NamedCall } from './named/named-call.ts';
 export type { CallTry, MissedCalls } from './named/call-try.ts';
-export { abandonMethod, isHolderMethod, sessionIdMeta, unfinishedMethod } from './named/named-protocol.ts';
+export {
+  abandonMethod,
+  finishMethod,
+  isHolderMethod,
+  sessionIdMeta,
+  unfinishedMethod,
+} from './named/named-protocol.ts';
 export { closeCalls, NamedSession } from './named/named-session.ts';
 export { callCountOf } from './named/session-entry.ts';
 export type { CallCount } from './named/session-entry.ts';
-export type { FoundCall, UpkeepCall } from './named/upkeep-call.ts';
+export type { StoreCall } from './named/store-call.ts';
+export { StoreGate } from './named/store-gate.ts';
+export type { FoundCall } from './named/upkeep-call.ts';
+export { WriteQueues } from './named/write-queues.ts';
 export { CallScheduler, callLimitDefaults } from './server/call-scheduler.ts';
 export type { CallLimits } from './server/call-scheduler.ts';
 export { CallServer } from './server/call-server.ts';

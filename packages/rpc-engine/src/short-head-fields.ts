@@ -80,6 +80,8 @@ const answerForms: FieldForms<Answer> = {
   idleAt: 'json',
   delayed: 'json',
   verdict: 'json',
+  movedKeys: 'json',
+  fingerprint: 'json',
   finished: 'json',
 };
 

@@ -17,6 +17,8 @@ export interface CallOrder {
   readonly meta?: CallMeta | undefined;
   /** Calls with the same key, method and input have the same key at their servers. */
   readonly key?: string | undefined;
+  /** `key` has the caller's option of that name, and is not derived from a parent. */
+  readonly isKeyChosen?: boolean | undefined;
   /** A step makes the call, although `key` is not the step's. */
   readonly hasParent?: boolean | undefined;
   /** How many finished keys the session is to remember, for a holder that has room for more than the default. */
@@ -100,7 +102,7 @@ export interface CallObserver {
   /** The session's state has changed before the call's end, by the defaults of new fields. */
   onCommit?(): void;
   /** The call has steps, and its journal has begun or grown. If this cancels the call, no further step starts. */
-  onJournal?(opens?: 'new' | 'held'): void;
+  onJournal?(opens?: 'new' | 'held', fingerprint?: string): void;
   /** The server or the quarantine begins or ends a wait during which the default timeout must not fire. */
   onTimeoutHold?(isHeld: boolean): void;
   /** What a Stop would meet has changed. */
@@ -114,7 +116,7 @@ export interface CallObserver {
   /** A call of a named session waits for another one. */
   onWait?(): void;
   /** Comes before the end of a call in a named session that has passed the hooks and `owner`. */
-  onVerdict?(verdict: Verdict, sealedAnswer: EncodedValue): void;
+  onVerdict?(verdict: Verdict, sealedAnswer: EncodedValue, movedKeys: readonly string[] | undefined): void;
   /** An upload has credit for more parts. */
   onPull?(): void;
   /** The last callback. */

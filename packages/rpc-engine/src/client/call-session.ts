@@ -7,6 +7,7 @@ import type { Answer, Away, Received } from '../call-messages.ts';
 import type { CallObserver, CallOrder, CallOutcome } from './call-order.ts';
 import { CallQuarantine } from './call-quarantine.ts';
 import { CallQueue } from './call-queue.ts';
+import { cannotFinish } from './client-failures.ts';
 import type { ClientParts, Refusal } from './client-parts.ts';
 import { FullServers } from './full-servers.ts';
 import type { HeldJournal } from './held-journal.ts';
@@ -300,6 +301,8 @@ export class CallSession implements CallOwner {
     else if (!link.hasRoomFor(this) || !this.#hasOutlivedLoss(link, call)) return false;
     else if (call.needsMethod && link.welcome?.methods.includes(call.method) === false)
       return this.#seekMethod(call, link);
+    else if (call.order.named?.finishes === true && link.welcome?.keepsCallers !== true)
+      call.fail(cannotFinish(call.method));
     else return this.#send(call, link);
     return true;
   }

@@ -34,3 +34,8 @@ export function noOtherServer(method: string, isRepeat: boolean): CallFailure {
   const message = `${method}: ${suspicion}, so it is kept off one that has survived, and no other has taken it within ${otherServerTimeoutMs} ms. Check the logs of the lost servers, that they are restarted, and the network to them.`;
   return { code: callFailures.gaveUp, message };
 }
+
+export function cannotFinish(method: string): CallFailure {
+  const message = `${method}: a server of rserpool 1.0.0 would finish the call for the wrong caller. Resume it, or upgrade all servers.`;
+  return { code: callFailures.unfinished, message };
+}

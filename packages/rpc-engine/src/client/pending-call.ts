@@ -492,10 +492,14 @@ export class PendingCall implements CallHandle {
     this.#resume = resume ?? this.#resume;
   }
 
-  onJournal({ head: { opens, awaits, awaitsAll, idleAt, delayed }, encoded }: Received<Answer>): void {
+  onJournal({
+    head: { opens, awaits, awaitsAll, idleAt, delayed, fingerprint },
+    encoded,
+  }: Received<Answer>): void {
     const { journal } = this;
     if (journal === undefined) return;
-    if (this.order.isDeadlineExplicit !== true) this.#deadlineMs = Infinity;
+    // In a named session, a call with steps outlives its deadline.
+    if (this.order.isDeadlineExplicit !== true || this.order.named !== undefined) this.#deadlineMs = Infinity;
     this.#isJournalOpen = true;
     journal.method = this.method;
     if (opens === 'new' && this.order.page !== undefined) this.#segmentsAtPage = 0;
@@ -504,7 +508,7 @@ export class PendingCall implements CallHandle {
       if (!journal.add(encoded)) this.#link?.abort('misbehaved');
       else if (++this.#recordsHere > 1) this.#serverLosses?.rule.onProgress('output');
     }
-    if ((encoded ?? opens) !== undefined) this.observer.onJournal?.(opens);
+    if ((encoded ?? opens) !== undefined) this.observer.onJournal?.(opens, fingerprint);
     this.#sendSegments();
     if (delayed === true) this.observer.onStepDelayed?.();
     if (awaits === undefined) return;
@@ -520,7 +524,7 @@ export class PendingCall implements CallHandle {
   onProgress({ head, value, encoded }: Received<Answer>): void {
     if (head.type === 'progress') {
       if (head.status !== undefined) this.#onServerStatus(head.status);
-      if (head.verdict !== undefined) this.observer.onVerdict?.(head.verdict, encoded);
+      if (head.verdict !== undefined) this.observer.onVerdict?.(head.verdict, encoded, head.movedKeys);
       if (head.commit !== undefined) this.#link?.send({ type: 'ack', id: this.id });
       if (head.commit !== undefined) this.observer.onCommit?.();
       this.#isCancelSeen ||= head.cancelled === true;

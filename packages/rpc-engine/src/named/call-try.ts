@@ -19,6 +19,10 @@ export interface CallTry {
   readonly resumes?: string | undefined;
   /** Its caller has seen that call as stopped, and wants it continued all the same. */
   readonly resumesStopped?: boolean | undefined;
+  /** It resumes that call because it repeats its method and input, so its caller is the first one. */
+  readonly isRepeat?: boolean | undefined;
+  /** It resumes that call unasked, and nobody waits for the answer. */
+  readonly finishes?: boolean | undefined;
   readonly position?: CallPosition | undefined;
   /** Defined if credit is given ahead of the reader: the items that it is through with. Steps then wait for `NamedCall.confirmRead`. */
   readonly itemsRead?: number | undefined;

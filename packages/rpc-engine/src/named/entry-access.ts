@@ -3,12 +3,20 @@ import type { Host, Timer } from '@rserpool/pool-engine';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { randomName } from '../server/session-history.ts';
-import type { HolderParts, StoreResult } from './holder-parts.ts';
-import { callCountOf, decodeEntry, encodeEntry, maxEndedCalls, noEntry } from './session-entry.ts';
-import type { CallCount, SessionEntry } from './session-entry.ts';
+import type { HolderParts, StorePort } from './holder-parts.ts';
+import { namesOfParts, readParts } from './journal-parts.ts';
+import { callCountOf, maxEndedCalls } from './session-entry.ts';
+import type { CallCount, OpenCall, SessionEntry } from './session-entry.ts';
+import { forEachItem } from './store-operations.ts';
+import type { OnResult } from './store-operations.ts';
+import { callEntryNameOf, isLongCall, lengthOf, noSnapshot, StoredSession } from './stored-session.ts';
+import type { Snapshot, Unreadable } from './stored-session.ts';
 
-const operationTimeoutMs = 3_000;
 const retryDelayMs = { min: 10, max: 500 };
+/** How often a call whose operation is open checks its patience, which can change. */
+const patienceCheckMs = 1_000;
+/** An answer waits this long for the removal of its call's entries, since a serverless platform may end the process with the response. */
+const maxRemovalWaitMs = 1_000;
 /** By how much the clocks of holders may differ. */
 const maxClockSkewMs = 1_000;
 
@@ -23,27 +31,29 @@ export type EntryChange = (entry: SessionEntry) => SessionEntry | undefined;
 type Doubt = 'none' | 'pending' | 'refused' | 'lasting';
 
 export interface AccessOwner {
-  /** How long the store may keep failing. */
+  /** How long the store may keep failing, or keep silent. */
   readonly patienceMs: number;
   /** The operation that was under way does not call back. */
   onAccessFailed(failure: CallFailure): void;
 }
 
-/** One call's reads and writes of its session's entry, one at a time. It retries what fails, and knows which writes are in doubt. */
+/**
+ * One call's operations on the store, one at a time. It knows which writes are in doubt.
+ *
+ * It repeats an operation only after its error. A repeat of one that is merely late would lengthen the queue that has made it late.
+ */
 export class EntryAccess {
-  /** As it was last read or written. */
-  entry = noEntry;
   readonly #parts: HolderParts;
   readonly #host: Host;
-  readonly #name: string;
+  readonly #session: StoredSession;
   readonly #owner: AccessOwner;
-  #tag = '';
-  /** The timeout of an operation, or the pause before a retry. Defined exactly while it is busy. */
+  #snapshot = noSnapshot;
+  /** Watches an open operation, or ends the pause before a retry. Defined exactly while it is busy. */
   #timer: Timer | undefined;
   #outage: { readonly sinceMs: number; readonly text: string; readonly failures: number } | undefined;
   /**
    * - `none`: each write so far is known to have taken effect or not.
-   * - `pending`: one may have replaced the entry with `#tag`, or may still do so.
+   * - `pending`: one may have replaced the snapshot, or may still do so.
    * - `refused`: the store has refused one. A driver that resends commands also says that of a write which has taken effect.
    * - `lasting`: so many calls have ended since that the entry cannot tell.
    */
@@ -54,8 +64,18 @@ export class EntryAccess {
   constructor(parts: HolderParts, sessionId: string, owner: AccessOwner) {
     this.#parts = parts;
     this.#host = parts.client.options.host;
-    this.#name = `${encodeURIComponent(parts.pool)}/${sessionId}`;
+    const name = `${encodeURIComponent(parts.pool)}/${sessionId}`;
+    this.#session = new StoredSession(this.store, name);
     this.#owner = owner;
+  }
+
+  /** As it was last read or written. */
+  get entry(): SessionEntry {
+    return this.#snapshot.entry;
+  }
+
+  get store(): StorePort {
+    return this.#parts.gate.store;
   }
 
   get isBusy(): boolean {
@@ -72,16 +92,12 @@ export class EntryAccess {
 
   /** The entry has forgotten calls that no read has checked, and the watched call may be one of them. */
   get hasMissedCalls(): boolean {
-    if (this.#watched === undefined) return false;
-    if (this.wasRemoved) return true;
-    const [{ checked, sinceMs }, { endedCount, forgottenAtMs = 0 }] = [this.#watched, this.entry];
-    return endedCount - checked.count > maxEndedCalls && forgottenAtMs + maxClockSkewMs > sinceMs;
+    return this.#missesCallsOf(this.entry);
   }
 
   /** The application has removed the entry that the watched call has known, with all its ended calls. */
   get wasRemoved(): boolean {
-    const entryId = this.#watched?.checked.entryId;
-    return entryId !== undefined && entryId !== this.entry.id;
+    return this.#knewOtherThan(this.entry);
   }
 
   get obstacle(): string | undefined {
@@ -98,6 +114,13 @@ export class EntryAccess {
     this.#watched = { id, sinceMs, checked: earlierCalls };
   }
 
+  /** Looks for the watched call in an entry that the store has had. */
+  checkEndedCalls(entry: SessionEntry): void {
+    const watched = this.#watched;
+    if (watched === undefined || this.#missesCallsOf(entry)) return;
+    if (!entry.ended.some(({ id }) => id === watched.id)) watched.checked = callCountOf(entry);
+  }
+
   read(onRead: () => void): void {
     this.#get(() => {
       this.#outage = undefined;
@@ -105,41 +128,60 @@ export class EntryAccess {
     });
   }
 
+  /** @param onRead gets all segments, or undefined if some are gone, as when the call has ended. It may be called at once. */
+  readJournal({ parts, journal }: OpenCall, onRead: (segments: string[] | undefined) => void): void {
+    this.perform<string[] | undefined>(
+      (onResult) => readParts(this.store, parts, onResult),
+      (older) => onRead(older && [...older, ...journal]),
+    );
+  }
+
+  /** Runs an operation on other entries than the session's, until it succeeds. It must be safe to repeat. */
+  perform<Value>(start: (onResult: OnResult<Value>) => void, onValue: (value: Value) => void): void {
+    const onDone = (value: Value): void => {
+      this.#outage = undefined;
+      onValue(value);
+    };
+    this.#operate(start, onDone, () => this.perform(start, onValue));
+  }
+
   /**
    * Replaces the entry by compare-and-set. If that is refused or fails, the entry is read again, and `change` decides anew. So `change`
    * has to recognise its own earlier write, if another has followed that. It may call back at once.
+   * @param replaced snapshots whose entries may be of no use once this has ended
    */
-  update(change: EntryChange, onEnd: (isWritten: boolean) => void): void {
-    const entry = change(this.entry);
-    if (entry === undefined) {
+  update(change: EntryChange, onEnd: (isWritten: boolean) => void, replaced: Snapshot[] = []): void {
+    const [before, doubtBefore] = [this.#snapshot, this.#doubt];
+    const entry = change(before.entry);
+    const end = (isWritten: boolean): void => {
       this.#outage = undefined;
-      onEnd(false);
-      return;
-    }
-    const [expectedTag, doubtBefore] = [this.#tag, this.#doubt];
-    const stored = { tag: randomName(this.#host), value: encodeEntry(entry) };
-    const onWritten = (): void => {
-      this.#outage = undefined;
-      onEnd(true);
+      this.#removeUnused(replaced, () => onEnd(isWritten));
     };
-    const onReread = (): void => (this.#tag === stored.tag ? onWritten() : this.update(change, onEnd));
+    if (entry === undefined) return end(false);
+    const tag = randomName(this.#host);
+    if (isLongCall(before.entry)) replaced.push(before);
+    const onReread = (): void => {
+      if (this.#snapshot.tag === tag) end(true);
+      else this.update(change, onEnd, replaced);
+    };
     const startOver = (): void => this.#get(onReread);
     if (doubtBefore === 'none') this.#doubt = 'pending';
-    this.#operate<boolean>(
-      (onResult) => this.#parts.store.set(this.#name, stored, expectedTag, onResult),
-      (isWritten) => {
-        if (!isWritten) {
+    this.#operate<Snapshot | undefined>(
+      (onResult) => this.#session.write(before, entry, tag, onResult),
+      (written) => {
+        if (written === undefined) {
           if (doubtBefore === 'none') this.#doubt = 'refused';
+          const callEntry = { name: callEntryNameOf(tag), tag, isFrozen: false };
+          if (isLongCall(entry)) replaced.push({ ...before, callEntry });
           this.#get(() => {
-            if (this.#tag !== expectedTag) onReread();
+            if (!hasSameTags(this.#snapshot, before)) onReread();
             else this.#onError("'set' has refused the tag that 'get' returns", startOver);
           });
           return;
         }
         if (this.#doubt === 'pending') this.#doubt = 'none';
-        this.entry = entry;
-        this.#tag = stored.tag;
-        onWritten();
+        this.#keep(written);
+        end(true);
       },
       startOver,
     );
@@ -151,52 +193,87 @@ export class EntryAccess {
     this.#timer = undefined;
     const entry = lastChange?.(this.entry);
     if (entry === undefined) return;
-    const stored = { tag: randomName(this.#host), value: encodeEntry(entry) };
-    this.#parts.store.set(this.#name, stored, this.#tag, () => undefined);
+    this.#session.write(this.#snapshot, entry, randomName(this.#host), () => undefined);
   }
 
   #get(onRead: () => void): void {
-    this.#operate(
-      (onResult: Parameters<HolderParts['store']['get']>[1]) => this.#parts.store.get(this.#name, onResult),
-      (stored) => {
-        const entry = stored === undefined ? noEntry : decodeEntry(stored.value);
-        if (typeof entry === 'string') return this.#onUnreadable(unreadable[entry]);
-        const tag = stored?.tag ?? '';
+    this.#operate<Snapshot | Unreadable>(
+      (onResult) => this.#session.read(onResult),
+      (snapshot) => {
+        if (typeof snapshot === 'string') return this.#onUnreadable(unreadable[snapshot]);
+        const { entry, tag } = snapshot;
         if (this.#doubt === 'refused') this.#doubt = 'none';
-        if (this.#doubt === 'pending' && tag !== this.#tag)
+        if (this.#doubt === 'pending' && tag !== this.#snapshot.tag)
           this.#doubt = entry.endedCount - this.entry.endedCount > maxEndedCalls ? 'lasting' : 'none';
-        this.entry = entry;
-        this.#tag = tag;
-        this.#checkEndedCalls();
+        this.#keep(snapshot);
+        this.checkEndedCalls(entry);
         onRead();
       },
       () => this.#get(onRead),
     );
   }
 
-  #checkEndedCalls(): void {
-    const [watched, { entry }] = [this.#watched, this];
-    if (watched === undefined || this.hasMissedCalls) return;
-    if (!entry.ended.some(({ id }) => id === watched.id)) watched.checked = callCountOf(entry);
+  #keep(snapshot: Snapshot): void {
+    const { state, open } = snapshot.entry;
+    this.#snapshot = snapshot;
+    this.#parts.gate.hold(this.#owner, (state?.length ?? 0) + lengthOf(open?.journal ?? []));
+  }
+
+  /** Removes the entries that only the earlier snapshots need. Any that stay are unreadable, since the journal's secret is gone. */
+  #removeUnused(earlier: readonly Snapshot[], onEnd: () => void): void {
+    const { entry, callEntry } = this.#snapshot;
+    const names = earlier.flatMap(({ entry: { open }, callEntry: used }) => [
+      ...(used === undefined || used.name === callEntry?.name ? [] : [used.name]),
+      ...(open?.id === entry.open?.id ? [] : namesOfParts(open?.parts)),
+    ]);
+    if (names.length === 0) return onEnd();
+    const goOn = (): void => {
+      if (this.#timer !== timer) return;
+      timer.cancel();
+      this.#timer = undefined;
+      onEnd();
+    };
+    const timer = (this.#timer = this.#host.setTimer(maxRemovalWaitMs, goOn));
+    const remove = (name: string, onResult: OnResult<unknown>): void => this.store.remove(name, onResult);
+    forEachItem([...new Set(names)], remove, (result) => {
+      if ('error' in result)
+        this.#host.log('warn', 'journal not removed', { text: result.error, name: this.#session.name });
+      goOn();
+    });
+  }
+
+  #missesCallsOf(entry: SessionEntry): boolean {
+    if (this.#watched === undefined) return false;
+    if (this.#knewOtherThan(entry)) return true;
+    const [{ checked, sinceMs }, { endedCount, forgottenAtMs = 0 }] = [this.#watched, entry];
+    return endedCount - checked.count > maxEndedCalls && forgottenAtMs + maxClockSkewMs > sinceMs;
+  }
+
+  #knewOtherThan({ id }: SessionEntry): boolean {
+    const entryId = this.#watched?.checked.entryId;
+    return entryId !== undefined && entryId !== id;
   }
 
   #operate<Value>(
-    start: (onResult: (result: StoreResult<Value>) => void) => void,
+    start: (onResult: OnResult<Value>) => void,
     onValue: (value: Value) => void,
     retry: () => void,
   ): void {
     const startMs = this.#host.nowMs();
-    const onResult = (result: StoreResult<Value>): void => {
+    const onResult: OnResult<Value> = (result) => {
       if (this.#timer !== timer) return;
       timer.cancel();
       this.#timer = undefined;
       if ('value' in result) onValue(result.value);
       else this.#onError(result.error, result.isPermanent === true ? undefined : retry, startMs);
     };
-    const timer = this.#host.setTimer(operationTimeoutMs, () =>
-      onResult({ error: `no answer after ${operationTimeoutMs} ms` }),
-    );
-    this.#timer = timer;
+    const check = (): void => {
+      const waitedMs = this.#host.nowMs() - startMs;
+      if (this.#host.nowMs() - (this.#outage?.sinceMs ?? startMs) < this.#owner.patienceMs)
+        this.#timer = timer = this.#host.setTimer(patienceCheckMs, check);
+      else onResult({ error: `no answer after ${Math.round(waitedMs)} ms`, isPermanent: true });
+    };
+    let timer = (this.#timer = this.#host.setTimer(patienceCheckMs, check));
     start(onResult);
   }
 
@@ -217,7 +294,11 @@ export class EntryAccess {
   }
 
   #onUnreadable(text: string): void {
-    this.#host.log('error', 'entry unreadable', { text, pool: this.#parts.pool, name: this.#name });
+    this.#host.log('error', 'entry unreadable', { text, pool: this.#parts.pool, name: this.#session.name });
     this.#owner.onAccessFailed({ code: callFailures.stateRefused, message: text });
   }
+}
+
+function hasSameTags(first: Snapshot, second: Snapshot): boolean {
+  return first.sessionTag === second.sessionTag && first.callEntry?.tag === second.callEntry?.tag;
 }

@@ -1,10 +1,15 @@
 // What the holder of named sessions gets from outside.
 import type { CallClient } from '../client/call-client.ts';
+import type { Digest } from '../server/server-options.ts';
+import type { StoreGate } from './store-gate.ts';
+import type { WriteQueues } from './write-queues.ts';
 
 export interface StoredValue {
   /** Differs for each write. */
   readonly tag: string;
   readonly value: string;
+  /** In a write: it is a session with an open call. */
+  readonly isUnfinished?: boolean;
 }
 
 /** @param isPermanent trying again is of no use */
@@ -21,6 +26,8 @@ export interface StorePort {
     expectedTag: string,
     onEnd: (result: StoreResult<boolean>) => void,
   ): void;
+  /** Afterwards, `get` finds no such entry, and no write with one of its tags succeeds. */
+  remove(name: string, onEnd: (result: StoreResult<unknown>) => void): void;
 }
 
 export interface ClosableCall {
@@ -29,9 +36,14 @@ export interface ClosableCall {
 
 export interface HolderParts {
   readonly client: CallClient;
-  readonly store: StorePort;
+  readonly gate: StoreGate;
+  readonly writers: WriteQueues;
+  /** The same as the servers'. */
+  readonly digest: Digest;
   /** The pool's name, which is part of each entry's name. */
   readonly pool: string;
+  /** The methods whose calls a page may see, and may abandon. Without it, a page may do neither. */
+  readonly pageMethods?: { readonly listed: ReadonlySet<string>; readonly abandonable: ReadonlySet<string> };
   /** Milliseconds since 1970. */
   readonly wallClockMs: () => number;
   /** The calls that have not ended. They add and remove themselves, so that their holder can close them. */

@@ -19,6 +19,14 @@ export function refusedMove(reason: Refusal, method: string): CallOutcome {
       message: `the call of '${method}' was stopped before its steps had ended, so it is unfinished. Resume it, or abandon it.`,
       data: { method, isStopped: true },
     },
+    'not-stoppable': {
+      code: callFailures.unfinished,
+      message: `${method}: the call's first step has started, so it runs to its end`,
+    },
+    'not-reader': {
+      code: callFailures.withdrawn,
+      message: `${method}: the stream goes on for another reader`,
+    },
     'taken-over': {
       code: callFailures.stateConflict,
       message: `${method}: another reader has taken over this stream. ${readAgain}`,
@@ -31,11 +39,31 @@ export function refusedMove(reason: Refusal, method: string): CallOutcome {
   return { failure, done: undefined };
 }
 
-/** Leaves the input out, since the caller may lack permission for the method of the call that blocks it. */
-export function blockedIn(sessionId: string, failure: CallFailure): CallFailure {
-  const { method } = Object(failure.data) as { method?: unknown };
-  const message = `the session '${sessionId}' has an unfinished call of '${String(method)}', so other calls can only read its state. Resume that call with 'unfinished(session)', or discard it with 'abandon(session)'.`;
+/**
+ * Leaves the input out, since the caller may lack permission for the method of the call that blocks it.
+ * @param listed for a page: the methods that it may know of
+ * @param cause why that call could not be finished
+ */
+export function blockedIn(
+  sessionId: string,
+  failure: CallFailure,
+  listed: ReadonlySet<string> | undefined,
+  cause: CallFailure | undefined,
+): CallFailure {
+  const method = String((Object(failure.data) as { method?: unknown }).method);
+  if (listed?.has(method) === false) {
+    const message =
+      'the session has an unfinished call, so other calls can only read its state. Retry later.';
+    return { code: failure.code, message };
+  }
+  const attempt = cause === undefined ? '' : ` Finishing it has failed with '${cause.code}'.`;
+  const message = `the session's call of '${method}' is unfinished, so other calls can only read the state of '${sessionId}'.${attempt} Retry later, or find that call with 'unfinished(session)'.`;
   return { ...failure, message, data: { method } };
+}
+
+export function repeatsUnclaimed(method: string): CallFailure {
+  const message = `${method}: a call with the same input has succeeded after its caller had gone, and this one may be its repeat, so no step has run. Read the state. For a new operation, pass a 'key', or wait a minute.`;
+  return { code: callFailures.duplicateKey, message, data: { first: 'succeeded' } };
 }
 
 /** A stream without steps has lost the race for its commit, and has no reader left to run again for. */
@@ -76,4 +104,9 @@ export function outcomeOf(
     : 'its answer was too large or too old to be stored';
   const message = `${method}: the call has ${hasReturned ? 'succeeded' : 'failed'} at another holder, but ${what}. ${readAgain}`;
   return { failure: { code: callFailures.answerLost, message }, done: hasReturned || undefined };
+}
+
+export function journalIsGone(method: string): CallFailure {
+  const message = `${method}: a part of the call's journal is missing from the store, or damaged. Restore it from a backup, or abandon the call.`;
+  return { code: callFailures.stateRefused, message };
 }

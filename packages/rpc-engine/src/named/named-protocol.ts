@@ -4,6 +4,8 @@ import type { CallFailure } from '../call-failures.ts';
 /** The operations of a holder that hooks see as methods. No class can serve these names. */
 export const unfinishedMethod = '$unfinished';
 export const abandonMethod = '$abandon';
+/** Hooks see this one as `$unfinished`, and then as the call that it finishes. */
+export const finishMethod = '$finish';
 
 /** Hooks and `owner` find the session's id under this name in `call.meta`. */
 export const sessionIdMeta = 'session.id';
@@ -27,13 +29,17 @@ export interface NamedHead {
   readonly readsAhead?: boolean | undefined;
   /** The holder finishes the call unasked, for a later change or a sweep. The method must see nothing of that caller. */
   readonly finishes?: boolean | undefined;
+  /** The holder stores the keys that leave the state. */
+  readonly movesKeys?: boolean | undefined;
+  /** If the caller has chosen the key: what the state remembers of this call from the other kind of client. */
+  readonly otherKeyEntry?: string | undefined;
 }
 
 /**
  * What a call that has passed the hooks and `owner` means for the store. A call without a verdict must cause no write.
  *
  * - `read`: nothing.
- * - `outdated`: the call has changed nothing, but the state was migrated, has got random defaults, or had an older key.
+ * - `outdated`: the call has changed nothing, but the stored state was migrated, has got new defaults, or had an older key.
  * - `changed`: the state has changed. A sealed answer may come along.
  * - `deleted`: the same, and the session is to be deleted.
  * - `repeats`: the call has not run, because it has the method and the input of the unfinished one.

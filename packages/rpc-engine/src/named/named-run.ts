@@ -11,19 +11,22 @@ import { callFailures } from '../call-failures.ts';
 import { streamWindow } from '../call-messages.ts';
 import type { CallSession } from '../client/call-session.ts';
 import type { PendingCall } from '../client/pending-call.ts';
+import { randomName } from '../server/session-history.ts';
 import { fromBase64, toBase64 } from '../value-notes.ts';
 import { bytesOf } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
 import type { Verdict } from './named-protocol.ts';
+import { RunJournal } from './run-journal.ts';
 import { RunWrites } from './run-writes.ts';
 import type { Writer } from './run-writes.ts';
-import type { OpenCall } from './session-entry.ts';
+import type { OpenCall, UnclaimedCall } from './session-entry.ts';
 import type { StoreCall } from './store-call.ts';
+import { findUnclaimed } from './unclaimed-calls.ts';
 
 /** A holder writes this often while it has a lease. That is also how it learns of a Stop or an abandonment during a step. */
 const renewalMs = 1_000;
-/** Each write replaces the whole entry, so what no step waits for is stored in batches. Their time grows with the entry. */
-const batch = { minMs: 100, maxMs: renewalMs, lengthPerMs: 1_000 };
+/** What no step waits for is stored in batches of this time. */
+const batchMs = 100;
 /** When a Stop is likely to follow, the entry is read after this time, and then at doubling intervals. */
 const firstWatchMs = 25;
 
@@ -42,13 +45,17 @@ export type RunEnd =
       readonly open: OpenCall | undefined;
     }
   /** The entry is no longer the one that the run has begun with, or another holder has the call. */
-  | { readonly type: 'overtaken' };
+  | { readonly type: 'overtaken' }
+  /** It has not claimed the session, because it may be a repeat of this call. */
+  | { readonly type: 'may-repeat'; readonly unclaimed: UnclaimedCall };
 
-export interface RunOwner extends Writer, Pick<StoreCall, 'observer' | 'openSession'> {
+export interface RunOwner extends Writer, Pick<StoreCall, 'order' | 'observer' | 'openSession'> {
   /** Defined if its reader is behind the credit, and confirms items by itself. */
   readonly itemsRead: number | undefined;
   /** Its caller is about to try it again at another holder, so its lease stays. */
   readonly isHandedOver: boolean;
+  /** The run is about to change the state. @returns false if another change in this holder goes first */
+  joinWriters(): boolean;
   onStream(): void;
   /** All steps and parts before the item are stored. */
   onItem(value: unknown, position: CallPosition): void;
@@ -78,10 +85,10 @@ export class NamedRun implements CallObserver {
   };
   #verdict: Verdict | undefined;
   #sealedAnswer: string | undefined;
-  /** The segments so far in base64, and how many of them the store has. */
-  readonly #journal: string[];
+  #movedKeys: readonly string[] = [];
+  #fingerprint: string | undefined;
+  readonly #journal: RunJournal;
   #storedSegments: number;
-  #journalLength = 0;
   readonly #deliveries: Delivery[] = [];
   /** The items before its first step, once it has asked for that. */
   #itemsBeforeSteps: number | undefined;
@@ -90,16 +97,18 @@ export class NamedRun implements CallObserver {
   #watch: { readonly atMs: number; readonly delayMs: number } | undefined;
   #timer: Timer | undefined;
 
-  /** @param continues the owner has taken the lease of the entry's open call */
-  constructor(owner: RunOwner, host: Host, order: CallOrder, continues: boolean) {
-    const stored = continues ? owner.access.entry.open?.journal : undefined;
+  /** @param stored the whole journal of the entry's open call, if the owner has taken its lease */
+  constructor(owner: RunOwner, host: Host, order: CallOrder, stored: readonly string[] | undefined) {
+    const { access } = owner;
     const journal = stored?.map(fromBase64);
     if (owner.observer.context !== undefined) this.context = owner.observer.context;
     this.#owner = owner;
     this.#host = host;
-    this.writes = new RunWrites(owner, continues);
-    this.#journal = [...(stored ?? [])];
-    this.#storedSegments = this.#journal.length;
+    this.writes = new RunWrites(owner, stored !== undefined);
+    this.#storedSegments = stored?.length ?? 0;
+    this.#journal = new RunJournal(access, stored && access.entry.open, this.#storedSegments, () =>
+      randomName(host),
+    );
     this.#writeAtMs = this.writes.hasLease ? host.nowMs() + renewalMs : Infinity;
     this.#session = owner.openSession(journal);
     this.pending = this.#session.call({ ...order, page: order.page && { ...order.page, journal } }, this);
@@ -176,22 +185,24 @@ export class NamedRun implements CallObserver {
     if (this.#deliveries.length > 0) this.#writeWithin(0);
   }
 
-  onJournal(opens: 'new' | 'held' | undefined): void {
+  onJournal(opens: 'new' | 'held' | undefined, fingerprint?: string): void {
+    this.#fingerprint ??= fingerprint;
     if (opens === 'new') this.#itemsBeforeSteps = this.pending.position.items;
     if (opens === 'new' && this.#isAheadOfReader) this.onAwaitsReader();
-    if ((this.pending.journal?.segments.length ?? 0) > this.#storedSegments) this.#writeWithin(this.#batchMs);
+    if ((this.pending.journal?.segments.length ?? 0) > this.#storedSegments) this.#writeWithin(batchMs);
   }
 
   /** A page's Stop learns from the store what it meets. */
   onStepStatus(): void {
-    this.#writeWithin(this.pending.order.named?.isOfPage === true ? 0 : this.#batchMs);
+    this.#writeWithin(this.pending.order.named?.isOfPage === true ? 0 : batchMs);
   }
 
   onAwaitsPage(): void {
     this.#writeWithin(0);
   }
 
-  onVerdict(verdict: Verdict, sealedAnswer: EncodedValue): void {
+  onVerdict(verdict: Verdict, sealedAnswer: EncodedValue, movedKeys: readonly string[] = []): void {
+    this.#movedKeys = movedKeys;
     this.#verdict = verdict;
     this.#sealedAnswer = sealedAnswer === undefined ? undefined : toBase64(bytesOf(sealedAnswer));
   }
@@ -205,11 +216,6 @@ export class NamedRun implements CallObserver {
   /** Its reader may yet leave before the first step, and would not know that the call has claimed the session. */
   get #isAheadOfReader(): boolean {
     return (this.#owner.itemsRead ?? Infinity) < (this.#itemsBeforeSteps ?? 0);
-  }
-
-  get #batchMs(): number {
-    const length = (this.#session.cookie?.length ?? 0) + this.#journalLength;
-    return Math.min(batch.maxMs, Math.max(batch.minMs, length / batch.lengthPerMs));
   }
 
   #writeWithin(delayMs: number): void {
@@ -243,11 +249,10 @@ export class NamedRun implements CallObserver {
       this.writes.renewTurn(() => this.#afterWrite());
       return;
     }
-    const progress = this.#progress();
-    this.writes.storeSteps({ ...progress, keepsLease: true }, (isStored) => {
+    this.#storeSteps({ keepsLease: true }, (isStored) => {
       if (!isStored) return this.#onOvertaken();
-      const hasGrown = progress.journal.length > this.#storedSegments;
-      this.#storedSegments = progress.journal.length;
+      const hasGrown = this.#journal.segmentCount > this.#storedSegments;
+      this.#storedSegments = this.#journal.segmentCount;
       this.#afterWrite();
       this.#owner.onStored(hasGrown);
       if (this.#phase.name === 'running' && hasGrown) this.pending.confirm(this.#storedSegments);
@@ -274,14 +279,12 @@ export class NamedRun implements CallObserver {
     const hasReturned = 'result' in outcome;
     const hasOverflowed = 'failure' in outcome && outcome.failure.code === callFailures.stateTooLarge;
     if (journal !== undefined)
-      this.writes.storeSteps(
-        { ...this.#progress(), keepsLease: this.#owner.isHandedOver, hasOverflowed },
-        onEnd,
-      );
+      this.#storeSteps({ keepsLease: this.#owner.isHandedOver, hasOverflowed }, onEnd);
     else if (isFinished || verdict === 'changed' || verdict === 'deleted') {
       const state = verdict === 'deleted' ? null : this.#state;
       const end = { hasReturned, isFinished, items: position.items, answer: this.#sealedAnswer };
-      this.writes.storeEnd({ state, ...end }, onEnd);
+      if (this.#mayWrite) this.writes.storeEnd({ state, movedKeys: this.#movedKeys, ...end }, onEnd);
+      else onEnd(false);
     } else if (verdict !== undefined)
       this.writes.endEarlierTries((isStored) => {
         if (isStored && verdict === 'outdated' && hasReturned) this.writes.storeRenewed(this.#state, onEnd);
@@ -296,14 +299,29 @@ export class NamedRun implements CallObserver {
     return toBase64(cookie);
   }
 
-  #progress(): { state: string; journal: readonly string[]; steps: PendingCall['stepStatus'] } {
+  get #mayWrite(): boolean {
+    return this.#owner.joinWriters() || this.writes.claim === 'held';
+  }
+
+  #storeSteps(
+    lease: { readonly keepsLease: boolean; readonly hasOverflowed?: boolean },
+    onEnd: (isStored: boolean) => void,
+  ): void {
     const { journal, stepStatus, endsAtDeparture } = this.pending;
-    for (const segment of journal?.segments.slice(this.#journal.length) ?? []) {
-      this.#journal.push(toBase64(segment));
-      this.#journalLength += segment.length;
-    }
-    const steps = endsAtDeparture ? 'uninterrupted' : stepStatus;
-    return { state: this.#state, journal: [...this.#journal], steps };
+    const { access, order, nowMs } = this.#owner;
+    const hasClaim = this.writes.claim === 'held';
+    const origin = { fingerprint: this.#fingerprint, isKeyless: order.key === undefined || undefined };
+    const unclaimed = !hasClaim && origin.isKeyless && findUnclaimed(access.entry, origin.fingerprint, nowMs);
+    if (unclaimed) return this.#end({ type: 'may-repeat', unclaimed });
+    if (!this.#mayWrite) return onEnd(false);
+    const progress = {
+      state: this.#state,
+      origin,
+      steps: endsAtDeparture ? 'uninterrupted' : stepStatus,
+    } as const;
+    this.#journal.prepare(journal?.segments ?? [], hasClaim, (stored) =>
+      this.writes.storeSteps({ ...progress, ...stored, ...lease }, onEnd),
+    );
   }
 
   #release(storedSegments: number): void {
@@ -312,6 +330,7 @@ export class NamedRun implements CallObserver {
   }
 
   #onOvertaken(): void {
+    this.#journal.discard();
     this.#end({ type: 'overtaken' });
   }
 

@@ -3,8 +3,10 @@ import { randomName } from '../server/session-history.ts';
 import { toBase64 } from '../value-notes.ts';
 import { bytesOf, sortedForm } from '../values.ts';
 import type { CallTry } from './call-try.ts';
+import { FinishCall } from './finish-call.ts';
 import type { ClosableCall, HolderParts } from './holder-parts.ts';
 import { NamedCall } from './named-call.ts';
+import { finishMethod } from './named-protocol.ts';
 import type { CallHome, StoreCall } from './store-call.ts';
 import { UpkeepCall } from './upkeep-call.ts';
 
@@ -34,9 +36,13 @@ export class NamedSession implements CallHome {
     return this.#add(new NamedCall(this, order, observer, attempt));
   }
 
-  /** Makes `$unfinished` or `$abandon`. With any other method, it has the state sealed with the current key. */
-  upkeep(order: CallOrder, observer: CallObserver): UpkeepCall {
-    return this.#add(new UpkeepCall(this, order, observer));
+  /** Makes `$unfinished`, `$abandon` or `$finish`. With any other method, it has the state sealed with the current key. */
+  upkeep(order: CallOrder, observer: CallObserver): StoreCall {
+    return this.#add(new (order.method === finishMethod ? FinishCall : UpkeepCall)(this, order, observer));
+  }
+
+  sibling(): NamedSession {
+    return new NamedSession(this.parts, this.id);
   }
 
   /** The first repeat of the call that the application knows as unfinished resumes it. A `key` needs no such help. */
@@ -45,7 +51,7 @@ export class NamedSession implements CallHome {
     const earlier = this.#unfinished;
     if (earlier === undefined || order.key !== undefined || !isSameCall(earlier.order, order)) return attempt;
     this.#unfinished = undefined;
-    return { ...attempt, resumes: earlier.id, resumesStopped: true };
+    return { ...attempt, resumes: earlier.id, resumesStopped: true, isRepeat: true };
   }
 
   /** The application has been told that this call is unfinished. */
@@ -53,10 +59,16 @@ export class NamedSession implements CallHome {
     if (call.hasStoredSteps) this.#unfinished = call;
   }
 
-  /** Calls without an answer fail. @param onClosed is called when they have stored what has come of them */
+  /**
+   * Calls without an answer fail. One whose steps have started still runs to its end, unless it is a stream.
+   * @param onClosed is called when the others have stored what has come of them
+   */
   close(onClosed: () => void = () => undefined): void {
     this.#isClosed = true;
-    closeCalls(this.#calls, onClosed);
+    closeCalls(
+      [...this.#calls].filter((call) => !(call instanceof NamedCall && call.outlivesSession())),
+      onClosed,
+    );
   }
 
   has(holder: string): boolean {

@@ -24,6 +24,10 @@ export interface Standing {
   readonly knownStop: string | undefined;
   /** Another call has kept it from changing the state, or it has lost a race. */
   readonly isWriter: boolean;
+  /** The change before it in its holder has just ended, so it needs no turn if the session is free. */
+  readonly isNextInQueue: boolean;
+  /** It repeats the open call, and has waited so long that a step may hang. */
+  readonly mayInterrupt: boolean;
   /** The open call whose method and input it has. */
   readonly repeats: string | undefined;
 }
@@ -33,17 +37,20 @@ export type Move =
   | { readonly type: 'start' }
   /** Take the lease of the open call, and continue its journal. */
   | { readonly type: 'take-over'; readonly open: OpenCall }
+  /** Wait for the open call, which is its own. */
   | { readonly type: 'wait' }
+  /** Wait for its turn to change the state. */
+  | { readonly type: 'queue' }
   /** Note a Stop for which no server has anything to do. */
   | { readonly type: 'halt'; readonly open: OpenCall }
   /** Keep a call that was stopped before its first write from making one. */
   | { readonly type: 'withdraw' }
-  /** Keep its earlier tries from continuing a stopped call, before it refuses to do that itself. */
+  /** Keep its earlier tries from continuing the open call, before it fails. */
   | { readonly type: 'supersede' }
   | { readonly type: 'conclude'; readonly ended: EndedCall }
   | { readonly type: 'fail'; readonly reason: Refusal };
 
-export type Refusal = 'forgotten' | 'stopped' | 'taken-over' | 'superseded';
+export type Refusal = 'forgotten' | 'stopped' | 'taken-over' | 'superseded' | 'not-stoppable' | 'not-reader';
 
 export function nextMove(entry: SessionEntry, call: Standing, nowMs: number): Move {
   const { open } = entry;
@@ -52,17 +59,21 @@ export function nextMove(entry: SessionEntry, call: Standing, nowMs: number): Mo
   if (call.purpose === 'call' && call.tries < endedTries(entry, call))
     return { type: 'fail', reason: 'superseded' };
   if (open?.id === call.id) {
-    if (call.purpose !== 'call') return moveForStop(open, call, nowMs);
-    return mayContinue(open, call) ? moveForOwnCall(open, call, nowMs) : refuseStopped(entry, call);
+    if (call.purpose !== 'call') return moveForStop(entry, open, call, nowMs);
+    return mayContinue(open, call) ? moveForOwnCall(open, call, nowMs) : refuse(entry, call, 'stopped');
   }
   if (call.mayBeForgotten)
     return call.mayBeSubscription ? { type: 'start' } : { type: 'fail', reason: 'forgotten' };
   if (call.purpose === 'stop') return { type: 'withdraw' };
-  if (open !== undefined && open.id === call.repeats && isFree(open, call, nowMs) && call.purpose === 'call')
-    return mayContinue(open, call) ? { type: 'take-over', open } : refuseStopped(entry, call);
+  if (open !== undefined && open.id === call.repeats && call.purpose === 'call') {
+    if (!isFree(open, call, nowMs)) return { type: 'wait' };
+    return mayContinue(open, call) ? { type: 'take-over', open } : refuse(entry, call, 'stopped');
+  }
   // Losers of a race take turns, or all of them would run again for each change.
-  const hasTurn = entry.next?.holder === call.holder && !isLive(open, nowMs);
-  return call.isWriter && !hasTurn ? { type: 'wait' } : { type: 'start' };
+  const isNext = entry.next?.holder === call.holder || call.isNextInQueue;
+  return call.isWriter && (!isNext || mustYield(entry, call.holder, nowMs))
+    ? { type: 'queue' }
+    : { type: 'start' };
 }
 
 export function endOf({ ended }: SessionEntry, call: Pick<Standing, 'id'>): EndedCall | undefined {
@@ -82,12 +93,12 @@ export function mustYield({ open, next }: SessionEntry, holder: string, nowMs: n
 
 /** Whether a caller that waits may take the call: its holder is dead, or nobody else waits for it. */
 function isFree(open: OpenCall, call: Standing, nowMs: number): boolean {
-  return !isLive(open, nowMs) || (open.isUnattended === true && !open.isStopped && !call.isUnattended);
+  const isLeftAlone = open.isUnattended === true && !open.isStopped && !call.isUnattended;
+  return !isLive(open, nowMs) || (isLeftAlone && (open.isStream || call.mayInterrupt));
 }
 
 function moveForOwnCall(open: OpenCall, call: Standing, nowMs: number): Move {
-  if (!isLive(open, nowMs) || (open.isStream && isFree(open, call, nowMs)))
-    return { type: 'take-over', open };
+  if (isFree(open, call, nowMs)) return { type: 'take-over', open };
   if (open.isStopped) return { type: 'wait' };
   // A caller that retries has lost the holder, which may be dead.
   const isOwn = open.caller === call.caller;
@@ -98,7 +109,12 @@ function moveForOwnCall(open: OpenCall, call: Standing, nowMs: number): Move {
 }
 
 /** A Stop does not wait for the lease. Its write keeps the holder from starting another step. */
-function moveForStop(open: OpenCall, call: Standing, nowMs: number): Move {
+function moveForStop(entry: SessionEntry, open: OpenCall, call: Standing, nowMs: number): Move {
+  if (!open.isStream) return { type: 'fail', reason: 'not-stoppable' };
+  // The first caller stays the reader until somebody else reads the stream. A resume becomes it by taking the stream over.
+  const hasOtherReader = isLive(open, nowMs) && open.isUnattended !== true && !open.isStopped;
+  const isReader = open.caller === call.caller || (call.id === call.caller && !hasOtherReader);
+  if (!isReader) return refuse(entry, call, 'not-reader');
   // Two tries of a Stop would keep taking the cleanup from each other.
   const isSuperseded = open.caller !== call.caller || open.tries > call.tries;
   if (open.isStopped && isSuperseded && isLive(open, nowMs)) return { type: 'wait' };
@@ -107,8 +123,8 @@ function moveForStop(open: OpenCall, call: Standing, nowMs: number): Move {
   return needsDeparture(open.steps, open.isStream) ? { type: 'take-over', open } : { type: 'halt', open };
 }
 
-function refuseStopped(entry: SessionEntry, call: Standing): Move {
-  return endedTries(entry, call) < call.tries ? { type: 'supersede' } : { type: 'fail', reason: 'stopped' };
+function refuse(entry: SessionEntry, call: Standing, reason: Refusal): Move {
+  return endedTries(entry, call) < call.tries ? { type: 'supersede' } : { type: 'fail', reason };
 }
 
 function mayContinue(open: OpenCall, { knownStop, caller }: Standing): boolean {

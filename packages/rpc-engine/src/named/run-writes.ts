@@ -1,5 +1,6 @@
 import type { StepStatus } from '../call-messages.ts';
 import type { EntryAccess } from './entry-access.ts';
+import { keysMovedAtOnce, writeKeyEntries } from './moved-keys.ts';
 import { endedTries, endOf, mustYield } from './next-move.ts';
 import {
   isLive,
@@ -9,7 +10,8 @@ import {
   withStateDeleted,
   withTriesEnded,
 } from './session-entry.ts';
-import type { SessionEntry } from './session-entry.ts';
+import type { OpenCall, SessionEntry } from './session-entry.ts';
+import { withUnclaimed } from './unclaimed-calls.ts';
 
 /** The call for which a run writes. */
 export interface Writer {
@@ -21,15 +23,18 @@ export interface Writer {
   readonly isStream: boolean;
   readonly isStopped: boolean;
   readonly isUnattended: boolean;
+  /** Its first caller will not get the answer from this run. */
+  readonly lacksCaller: boolean;
   /** An earlier try may have changed the state already. */
   readonly mayOnlyRead: boolean;
   /** On the wall clock. */
   readonly nowMs: number;
 }
 
-interface StepsProgress {
+interface StepsProgress extends Pick<OpenCall, 'parts' | 'journal'> {
   readonly state: string;
-  readonly journal: readonly string[];
+  /** What stays with the call from its claim on. */
+  readonly origin: Pick<OpenCall, 'fingerprint' | 'isKeyless'>;
   readonly steps: StepStatus | undefined;
   /** False if the run has ended, and leaves the call unfinished. */
   readonly keepsLease: boolean;
@@ -45,6 +50,7 @@ interface CallEnd {
   readonly isFinished: boolean;
   readonly items: number;
   readonly answer: string | undefined;
+  readonly movedKeys: readonly string[];
 }
 
 /**
@@ -78,7 +84,7 @@ export class RunWrites {
   }
 
   storeSteps(
-    { state, journal, steps, keepsLease, hasOverflowed }: StepsProgress,
+    { state, origin, parts, journal, steps, keepsLease, hasOverflowed }: StepsProgress,
     onEnd: (isStored: boolean) => void,
   ): void {
     const { access, id, caller, tries, holder, isStream } = this.#writer;
@@ -88,10 +94,12 @@ export class RunWrites {
       if (!this.#counts(entry)) return undefined;
       const { nowMs } = this.#writer;
       const own = entry.open?.id === id ? entry.open : undefined;
+      const { fingerprint, isKeyless } = own ?? origin;
       const open = {
         ...{ id, caller, tries, holder, untilMs: keepsLease ? nowMs + leaseMs : 0 },
         ...{ startedAtMs: own?.startedAtMs ?? nowMs, isStream: isStream || own?.isStream === true },
-        ...{ isStopped, isUnattended: this.#writer.isUnattended || undefined, steps, journal },
+        ...{ isStopped, isUnattended: this.#writer.isUnattended || undefined, steps },
+        ...{ fingerprint, isKeyless, parts, journal },
       };
       return { ...this.#withoutTurn(own ? entry : withOpenDropped(entry, holder, nowMs)), state, open };
     };
@@ -102,18 +110,37 @@ export class RunWrites {
     });
   }
 
-  storeEnd(
-    { state, hasReturned, isFinished, items, answer }: CallEnd,
+  /** First gives the entry's oldest keys entries of their own. They are finished whatever becomes of this call. */
+  storeEnd(end: CallEnd, onEnd: (isStored: boolean) => void): void {
+    const { access } = this.#writer;
+    const { entry } = access;
+    const oldest = entry.keys?.slice(0, keysMovedAtOnce) ?? [];
+    if (oldest.length < keysMovedAtOnce) return this.#writeEnd(end, [], onEnd);
+    access.perform(
+      (onResult) => writeKeyEntries(access.store, entry, oldest, onResult),
+      () => this.#writeEnd(end, oldest, onEnd),
+    );
+  }
+
+  #writeEnd(
+    { state, hasReturned, isFinished, items, answer, movedKeys }: CallEnd,
+    storedKeys: readonly string[],
     onEnd: (isStored: boolean) => void,
   ): void {
     const { access, id, holder, isStream, isStopped } = this.#writer;
     const change = (entry: SessionEntry): SessionEntry | undefined => {
       if (!this.#counts(entry)) return undefined;
       const atMs = this.#writer.nowMs;
-      let rest = this.#withoutTurn(entry);
-      if (entry.open?.id === id) rest = { ...rest, open: undefined };
+      const { open } = entry;
+      const keys = [...(entry.keys ?? []).filter((key) => !storedKeys.includes(key)), ...movedKeys];
+      let rest: SessionEntry = { ...this.#withoutTurn(entry), keys: keys.length > 0 ? keys : undefined };
+      if (storedKeys.length > 0) rest = { ...rest, hasKeyEntries: true };
+      if (open?.id === id) rest = { ...rest, open: undefined };
       else if (isFinished || state === null) rest = withOpenDropped(rest, holder, atMs);
-      const endsAtStop = isStopped && (isStream || entry.open?.isStream === true) && state !== null;
+      const isUnclaimed = isFinished && hasReturned && this.#writer.lacksCaller;
+      if (isUnclaimed && open?.isKeyless === true && open.fingerprint !== undefined)
+        rest = withUnclaimed(rest, id, open.fingerprint, atMs);
+      const endsAtStop = isStopped && (isStream || open?.isStream === true) && state !== null;
       const outcome = !hasReturned ? 'threw' : endsAtStop ? 'stopped' : 'returned';
       const ended = { id, holder, atMs, outcome, items: items === 0 ? undefined : items, answer } as const;
       return withEnded(state === null ? withStateDeleted(rest) : { ...rest, state }, ended);
@@ -141,6 +168,7 @@ export class RunWrites {
   /** A read stores a state that differs only in its key or its defaults. It waits for nobody: a running call stores its own state. */
   storeRenewed(state: string, onEnd: (isStored: boolean) => void): void {
     const { access, holder, isStream } = this.#writer;
+    if (this.#base.state === null) return onEnd(true); // a server of 1.0.0 asks for this, which would claim the id
     const isOnBase = (entry: SessionEntry): boolean => entry.state === this.#base.state;
     access.update(
       (entry) =>

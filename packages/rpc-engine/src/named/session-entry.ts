@@ -3,7 +3,8 @@
 import { isRecord } from '../call-messages.ts';
 import type { StepStatus } from '../call-messages.ts';
 
-const entryVersion = 1;
+/** An entry has version 2 only while it needs a call entry, so a holder of 1.0.0 can use all others. */
+const newestVersion = 2;
 /** A holder that has not written for this long counts as dead. That only decides who waits: compare-and-set decides who counts. */
 export const leaseMs = 5_000;
 /** How many ended calls an entry remembers. */
@@ -33,8 +34,24 @@ export interface OpenCall extends Lease {
   readonly isUnattended?: boolean | undefined;
   /** What a Stop would meet. Cleanup counts as `uninterrupted`. */
   readonly steps?: StepStatus | undefined;
-  /** Sealed segments in base64. The first one also has the input. */
+  /** The start of a long journal. */
+  readonly parts?: JournalParts | undefined;
+  /** The sealed segments behind `parts`, in base64. The first segment of all also has the input. */
   readonly journal: readonly string[];
+  /** Of its method and input, from its first server. Undefined if that has not recorded the caller. */
+  readonly fingerprint?: string | undefined;
+  /** Its caller has no `key` for a repeat. */
+  readonly isKeyless?: boolean | undefined;
+}
+
+/** Each run that has written parts of the journal, and how many. */
+export type JournalParts = readonly (readonly [writer: string, count: number])[];
+
+/** A call without a key that has succeeded without its caller. */
+export interface UnclaimedCall {
+  readonly id: string;
+  readonly fingerprint: string;
+  readonly untilMs: number;
 }
 
 /** A call that must not run again. */
@@ -70,6 +87,17 @@ export interface SessionEntry {
   readonly endedCount: number;
   /** The end of the last call that has been dropped from `ended`. */
   readonly forgottenAtMs?: number | undefined;
+  /** Finished keys that have left the state, and have no entries of their own yet. The oldest first. */
+  readonly keys?: readonly string[] | undefined;
+  readonly hasKeyEntries?: boolean | undefined;
+  readonly unclaimed?: readonly UnclaimedCall[] | undefined;
+}
+
+interface DecodedEntry extends SessionEntry {
+  /** In a session's entry: the name of the entry that has newer values of `open` and `next`. */
+  readonly callEntry?: string;
+  /** In a call entry that must not change any more: the tag that it had before. */
+  readonly frozenAt?: string;
 }
 
 /** How many calls had ended in an entry. That says nothing about another entry. */
@@ -87,6 +115,11 @@ export function callCountOf({ id, endedCount }: SessionEntry): CallCount {
 /** A lease far in the future is from a wrong clock, and would block the session for that long. */
 export function isLive(lease: Lease | undefined, nowMs: number): boolean {
   return lease !== undefined && lease.untilMs > nowMs && lease.untilMs <= nowMs + 3 * leaseMs;
+}
+
+/** Whether a later change or a sweep may resume the call. It needs the first caller, and must not override a Stop. */
+export function isFinishable(open: OpenCall, nowMs: number): boolean {
+  return !isLive(open, nowMs) && !open.isStopped && open.fingerprint !== undefined;
 }
 
 export function withEnded(entry: SessionEntry, call: EndedCall): SessionEntry {
@@ -118,6 +151,19 @@ export function withTurn(entry: SessionEntry, holder: string, nowMs: number): Se
   return isDue ? { ...entry, next: { holder, untilMs: nowMs + leaseMs } } : undefined;
 }
 
+/** Gives up a holder's turn, and its lease unless it keeps that. @returns undefined if it has neither */
+export function withoutLeases(
+  entry: SessionEntry,
+  holder: string,
+  keepsCall: boolean,
+): SessionEntry | undefined {
+  const { open, next } = entry;
+  const holdsCall = open?.holder === holder && open.untilMs > 0 && !keepsCall;
+  const holdsTurn = next?.holder === holder;
+  if (!holdsCall && !holdsTurn) return undefined;
+  return { ...entry, open: holdsCall ? { ...open, untilMs: 0 } : open, next: holdsTurn ? undefined : next };
+}
+
 /** Removes the open call, if there is one, and keeps its caller from continuing it. */
 export function withOpenDropped(entry: SessionEntry, holder: string, atMs: number): SessionEntry {
   if (entry.open === undefined) return entry;
@@ -129,21 +175,30 @@ export function withStateDeleted(entry: SessionEntry): SessionEntry {
   return { ...entry, state: null, ended: entry.ended.map((call) => ({ ...call, answer: undefined })) };
 }
 
-export function encodeEntry(entry: SessionEntry): string {
-  return JSON.stringify({ version: entryVersion, ...entry });
+export function encodeEntry(entry: SessionEntry, callEntry: string | undefined): string {
+  return JSON.stringify({ version: callEntry === undefined ? 1 : newestVersion, ...entry, callEntry });
 }
 
-export function decodeEntry(text: string): SessionEntry | 'damaged' | 'newer' {
-  let parsed: unknown;
+/** For a call entry, a part of a journal, or a key. */
+export function encodeSideEntry(members: object): string {
+  return JSON.stringify({ version: newestVersion, ...members });
+}
+
+export function parseEntry(text: string): Fields | undefined {
   try {
-    parsed = JSON.parse(text);
+    const parsed: unknown = JSON.parse(text);
+    return isRecord(parsed) ? parsed : undefined;
   } catch {
-    return 'damaged';
+    return undefined;
   }
-  if (!isRecord(parsed)) return 'damaged';
-  const { version, ...entry } = parsed;
-  if (typeof version === 'number' && version > entryVersion) return 'newer';
-  return version === entryVersion && isEntry(entry) ? entry : 'damaged';
+}
+
+/** @param session for a call entry: the entry whose members it replaces */
+export function decodeEntry(text: string, session?: SessionEntry): DecodedEntry | 'damaged' | 'newer' {
+  const { version, ...members } = parseEntry(text) ?? {};
+  const entry = { ...session, ...members };
+  if (typeof version === 'number' && version > newestVersion) return 'newer';
+  return (version === 1 || version === newestVersion) && isEntry(entry) ? entry : 'damaged';
 }
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -151,15 +206,23 @@ type Fields = Readonly<Record<string, unknown>>;
 const isText = (value: unknown): boolean => typeof value === 'string' && value !== '';
 const isNumber = (value: unknown): boolean => typeof value === 'number';
 
-function isEntry(entry: Fields): entry is Fields & SessionEntry {
-  const { id, state, open, next, ended, endedCount, forgottenAtMs = 0 } = entry;
+const isList = (value: unknown, each: (item: unknown) => boolean): boolean =>
+  Array.isArray(value) && value.every(each);
+
+export function isSegments(value: unknown): value is string[] {
+  return isList(value, isText);
+}
+
+function isEntry(entry: Fields): entry is Fields & DecodedEntry {
+  const { id, state, open, next, ended, endedCount, forgottenAtMs = 0, keys = [], unclaimed = [] } = entry;
   return (
-    (id === undefined || isText(id)) &&
+    [id, entry['callEntry'], entry['frozenAt']].every((text) => text === undefined || isText(text)) &&
+    isList(keys, isText) &&
+    isList(unclaimed, isRecord) &&
     (state === null ? open === undefined : isText(state)) &&
     (open === undefined || isOpenCall(open)) &&
     (next === undefined || isLease(next)) &&
-    Array.isArray(ended) &&
-    ended.every(isEndedCall) &&
+    isList(ended, isEndedCall) &&
     [endedCount, forgottenAtMs].every(isNumber)
   );
 }
@@ -170,14 +233,15 @@ function isLease(lease: unknown): lease is Fields {
 
 function isOpenCall(open: unknown): boolean {
   if (!isLease(open)) return false;
-  const { id, caller, tries, startedAtMs, isStream, isStopped, journal } = open;
+  const { id, caller, tries, startedAtMs, isStream, isStopped, journal, parts } = open;
   return (
     [id, caller].every(isText) &&
     [tries, startedAtMs].every(isNumber) &&
     [isStream, isStopped].every((flag) => typeof flag === 'boolean') &&
-    Array.isArray(journal) &&
-    journal.length > 0 &&
-    journal.every(isText)
+    isSegments(journal) &&
+    (parts === undefined
+      ? journal.length > 0
+      : isList(parts, (part) => Array.isArray(part) && isText(part[0]) && isNumber(part[1])))
   );
 }
 

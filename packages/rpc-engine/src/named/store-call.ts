@@ -11,10 +11,13 @@ import { fromBase64 } from '../value-notes.ts';
 import { EntryAccess } from './entry-access.ts';
 import type { AccessOwner, EntryChange } from './entry-access.ts';
 import type { HolderParts } from './holder-parts.ts';
+import type { NamedSession } from './named-session.ts';
 import type { Verdict } from './named-protocol.ts';
 
 /** Below the default timeout, so that the caller learns the cause. */
 const storePatienceMs = 8_000;
+const storeIsBusy =
+  'the holder has too many open operations at its store, or too many large sessions in memory';
 
 /** What a call needs of its named session. */
 export interface CallHome {
@@ -22,6 +25,8 @@ export interface CallHome {
   readonly id: string;
   /** Whether this is the holder of one of the session's own calls. */
   has(holder: string): boolean;
+  /** Another object for the same session, whose calls do not wait for those of this one. */
+  sibling(): Pick<NamedSession, 'call' | 'upkeep'>;
   /** A call no longer keeps later ones waiting. */
   pump(): void;
   onEnded(call: StoreCall, outcome: CallOutcome): void;
@@ -39,7 +44,10 @@ export abstract class StoreCall implements AccessOwner, CallHandle {
   #progress: 'queued' | 'begun' | 'ended' = 'queued';
   /** At the servers, for a question. */
   #asking: CallSession | undefined;
+  /** Defined while it waits for another call. */
   #pause: Timer | undefined;
+  /** Limits its wait at the gate. */
+  #gateTimer: Timer | undefined;
   readonly #onClosed: (() => void)[] = [];
 
   constructor(home: CallHome, order: CallOrder, observer: CallObserver) {
@@ -65,6 +73,7 @@ export abstract class StoreCall implements AccessOwner, CallHandle {
   /** What it waits for, unless that is a registrar or a connection. */
   get obstacle(): string | undefined {
     if (this.#progress === 'queued') return 'an earlier call of the session has not ended';
+    if (this.home.parts.gate.isWaiting(this)) return storeIsBusy;
     if (this.#pause !== undefined) return 'another call is changing the session, or running its steps';
     return this.access.obstacle ?? this.#asking?.obstacle;
   }
@@ -82,8 +91,18 @@ export abstract class StoreCall implements AccessOwner, CallHandle {
 
   /** Its turn has come. */
   begin(): void {
+    const { gate, pool } = this.home.parts;
     this.#progress = 'begun';
-    runInContext(this.observer.context, () => this.access.read(() => this.decide()));
+    gate.enter(this, () => {
+      this.#gateTimer?.cancel();
+      this.readNow();
+    });
+    if (!gate.isWaiting(this) || this.patienceMs === Infinity) return;
+    this.#gateTimer = this.host.setTimer(this.patienceMs, () => {
+      this.host.log('warn', 'store overloaded', { text: storeIsBusy, pool });
+      const message = `${this.order.method}: ${storeIsBusy}, so the call has not run. Retry with backoff.`;
+      this.fail({ code: callFailures.overloaded, message });
+    });
   }
 
   /** @param onEnd is called once it has ended, perhaps at once */
@@ -156,7 +175,17 @@ export abstract class StoreCall implements AccessOwner, CallHandle {
 
   protected readAgain(delayMs: number): void {
     this.observer.onWait?.();
-    this.#pause = this.host.setTimer(delayMs, () => this.access.read(() => this.#endPause()));
+    this.#pause = this.host.setTimer(delayMs, () => this.readNow());
+  }
+
+  /** Waits without reading the entry, until `readNow`. */
+  protected pause(): void {
+    this.observer.onWait?.();
+    this.#pause = { cancel: () => undefined };
+  }
+
+  protected readNow(): void {
+    runInContext(this.observer.context, () => this.access.read(() => this.#endPause()));
   }
 
   /** Gives up a question, a pause or a read. */
@@ -176,7 +205,9 @@ export abstract class StoreCall implements AccessOwner, CallHandle {
     if (this.#progress === 'ended') return;
     this.#progress = 'ended';
     this.interrupt();
+    this.#gateTimer?.cancel();
     this.access.close(this.lastChange);
+    this.home.parts.gate.leave(this);
     this.home.onEnded(this, outcome);
     this.observer.onEnd(outcome);
     this.home.pump();

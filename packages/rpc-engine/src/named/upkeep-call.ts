@@ -17,6 +17,8 @@ export interface FoundCall extends OpenedCall {
   readonly ageMs: number;
   readonly isRunning: boolean;
   readonly isStopped: boolean;
+  /** The hooks let the caller call its method. Otherwise the input and the steps are hidden. */
+  readonly isPermitted: boolean;
 }
 
 /**
@@ -57,7 +59,9 @@ export class UpkeepCall extends StoreCall {
       const { id, startedAtMs, isStopped } = open;
       const ageMs = Math.max(0, this.nowMs - startedAtMs);
       const isRunning = isLive(open, this.nowMs) && !isStopped;
-      this.end({ result: { ...call, id, ageMs, isRunning, isStopped } satisfies FoundCall });
+      this.end({
+        result: { ...call, id, ageMs, isRunning, isStopped, isPermitted: true } satisfies FoundCall,
+      });
     });
   }
 
@@ -108,9 +112,17 @@ export class UpkeepCall extends StoreCall {
   }
 
   #authorise(open: OpenCall | undefined, onPermitted: (call: OpenedCall | undefined) => void): void {
+    if (open === undefined || this.order.method !== unfinishedMethod) this.#ask(open, undefined, onPermitted);
+    else this.access.readJournal(open, (journal) => this.#ask(open, journal?.[0], onPermitted));
+  }
+
+  #ask(
+    open: OpenCall | undefined,
+    first: string | undefined,
+    onPermitted: (call: OpenedCall | undefined) => void,
+  ): void {
     const { method, page } = this.order;
     const named = { call: this.holder, checks: true, isOfPage: page && true };
-    const [first] = method === unfinishedMethod ? (open?.journal ?? []) : [];
     this.ask({ method, input: first === undefined ? first : fromBase64(first), named }, ({ result }) => {
       const call = open && (result as OpenedCall | undefined);
       if (call === undefined) return onPermitted(undefined);

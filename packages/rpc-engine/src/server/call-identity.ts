@@ -1,9 +1,9 @@
 import { concatenate, encodeUtf8 } from '@rserpool/pool-engine/internal';
 import type { CallHead } from '../call-messages.ts';
-import { isKeyOfToken, sessionKeyMark, stepKeyMark } from '../history-name.ts';
+import { isKeyOfToken, stepKeyMark } from '../history-name.ts';
 import { bytesOf, sortedForm } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
-import { entryOfSuccess } from './finished-keys.ts';
+import { keyEntryOf } from './finished-keys.ts';
 import type { KeyScheme } from './key-scheme.ts';
 import type { Digest } from './server-options.ts';
 import type { SessionHistory } from './session-history.ts';
@@ -66,12 +66,9 @@ export class CallIdentity {
   /** What a state remembers of the call if it succeeds. Undefined unless its caller or its parent has chosen its key. */
   get keyEntry(): string | undefined {
     const { head, digest } = this.#parts;
-    // A state needs no scope for its keys. A gateway's headers, and the mark of a token of version 2, can differ in a repeat.
     const key = head.ownerKey ?? head.key;
     if (key === undefined || isKeyOfToken(key)) return undefined;
-    const name = key.startsWith(sessionKeyMark) ? key.slice(key.indexOf('[')) : key;
-    const nameDigest = digest(encodeUtf8(JSON.stringify([name, head.method])));
-    return entryOfSuccess(nameDigest, key.startsWith(stepKeyMark) ? nameDigest : this.inputDigest);
+    return keyEntryOf(digest, key, head.method, () => this.inputDigest);
   }
 
   /** It continues an unfinished call. */

@@ -104,6 +104,7 @@ export class CallServer implements ServedSessionHandler {
       hasOnce,
       hasOwners: service.hasOwners === true || undefined,
       hasNames: true,
+      keepsCallers: true,
       compare,
     });
   }

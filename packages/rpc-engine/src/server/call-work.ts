@@ -25,6 +25,13 @@ import type { Delivered } from './stream-position.ts';
 import { WorkingState } from './working-state.ts';
 import { unserialisable } from './application-exceptions.ts';
 
+interface KeyUse {
+  readonly wasStopped: boolean;
+  readonly isRepeatable?: boolean;
+  /** Of the call that has begun the steps. */
+  readonly hasParent?: boolean | undefined;
+}
+
 /**
  * What the handler of a call has done so far: its changes, items and effects.
  *
@@ -70,8 +77,15 @@ export class CallWork {
     this.#taken = call.head.taken;
     const [{ head }, state] = [call, session.named];
     if (state === undefined || head.named === undefined) return;
-    const { ciphers } = link.options;
-    this.access = new NamedAccess({ head, named: head.named, state, identity: this.identity, ciphers });
+    const { ciphers, digest } = link.options;
+    this.access = new NamedAccess({
+      head,
+      named: head.named,
+      state,
+      identity: this.identity,
+      ciphers,
+      digest,
+    });
   }
 
   get identity(): CallIdentity {
@@ -120,6 +134,12 @@ export class CallWork {
     return !this.#isStream || position?.skips !== true || this.#hasCreditAfter(position.start);
   }
 
+  /** In a named session, a call whose caller has chosen its key counts as a change, so that a repeat never runs on a later state. */
+  get #spendsKey(): boolean {
+    const isChosen = this.#call.head.named?.otherKeyEntry !== undefined;
+    return isChosen && !this.#isStream && this.#repeat === undefined;
+  }
+
   /** An earlier run has committed changes, which count as this call's. */
   get #hasCheckpoint(): boolean {
     return this.#progress?.resume.checkpoint !== undefined;
@@ -156,7 +176,7 @@ export class CallWork {
     if (inPlace !== undefined) return (this.#repeat = inPlace).failure;
     const finished = this.#session.kept?.openCalls.finished;
     if (finished === undefined || this.#journal !== undefined) return undefined;
-    this.#repeat = repeatOf(finished, this.#call.method, this.identity);
+    this.#repeat = repeatOf(finished, this.#call.head, this.identity);
     return this.#repeat?.failure;
   }
 
@@ -165,6 +185,8 @@ export class CallWork {
     // Streams run side by side, so another one with this key may have finished meanwhile.
     const duplicate = this.#isStream ? this.checkKey() : undefined;
     if (duplicate !== undefined) return duplicate;
+    // From the claim on, a Stop means different things for a stream and for another call.
+    if (this.access !== undefined) this.#tellStream(true);
     if (this.#session.kept?.fields === this.#firstFields) return this.#adopt(claimNewJournal(this.#claimant));
     const message = `${this.#call.method}: another call has changed the state before the stream's first step. No step has run; retry the stream.`;
     return { code: callFailures.stateConflict, message };
@@ -238,10 +260,12 @@ export class CallWork {
     const { type } = last;
     // Before a session has a token, its keys need no history. But a stream may outlast the first save.
     const isRecorded = this.#call.head.key !== undefined || this.#isStream || this.#hasCheckpoint;
-    const hasChanged = this.#hasCommittedChange || this.#hasCheckpoint;
+    const hasChanged = this.#hasCommittedChange || this.#hasCheckpoint || this.#spendsKey;
     if (!isRecorded || !(hasChanged || this.#hasOutsideEffect)) return undefined;
     if (type === 'result' && hasChanged)
-      this.#rememberKey(this.identity.keyEntry, last, this.#taken === Infinity && this.#isStream);
+      this.#rememberKey(this.identity.keyEntry, last, {
+        wasStopped: this.#taken === Infinity && this.#isStream,
+      });
     // A hook of the client may try it again, unless it has changed the state.
     if (type === 'result' && hasChanged) return { effect: true, history: this.#record(this.#progress, type) };
     const history = this.#isLeft && !hasChanged ? undefined : this.#record(this.progress, type);
@@ -297,25 +321,26 @@ export class CallWork {
     if (outcome === undefined || (outcome === 'returned' && last.type === 'error')) return { effect: true };
     journal.isFinished = true;
     const { kept } = this.#session;
-    const keyEntry = kept?.openCalls.unfinished?.keyEntry;
+    const { keyEntry = this.identity.keyEntry, hasParent } = kept?.openCalls.unfinished ?? {};
     kept?.setOpenCalls({ unfinished: undefined });
     if (outcome === 'withdrawn') return { finished: true };
     const isComplete = last.type === 'result' && !journal.wasStopped;
-    if (isComplete || this.#hasCommittedChange || journal.mayHaveCompensated)
-      this.#rememberKey(keyEntry ?? this.identity.keyEntry, last, journal.wasStopped);
+    const isRepeatable = !(isComplete || this.#hasCommittedChange || journal.mayHaveCompensated);
+    if (!isRepeatable || (last.type === 'error' && this.#call.head.named?.movesKeys === true))
+      this.#rememberKey(keyEntry, last, { wasStopped: journal.wasStopped, isRepeatable, hasParent });
     const [, history] = this.identity.record([outcome, this.#progress?.position.count ?? 0]);
     return { effect: true, finished: true, history };
   }
 
-  #rememberKey(entry: string | undefined, last: LastAnswer, wasStopped: boolean): void {
-    const { kept } = this.#session;
+  #rememberKey(
+    entry: string | undefined,
+    last: LastAnswer,
+    { wasStopped, isRepeatable = false, hasParent = this.identity.hasParent }: KeyUse,
+  ): void {
+    const [{ kept }, { head }, { identity }] = [this.#session, this.#call, this];
     if (kept === undefined || entry === undefined) return;
-    rememberKey(
-      kept,
-      { head: this.#call.head, identity: this.identity, isStream: this.#isStream },
-      wasStopped ? entryOfStop(entry) : entry,
-      last,
-    );
+    const call = { head, identity, keepsAnswer: hasParent && !this.#isStream, isRepeatable };
+    rememberKey(kept, call, wasStopped ? entryOfStop(entry) : entry, last);
   }
 
   #read(): object {
@@ -355,8 +380,9 @@ export class CallWork {
     const duplicate = this.#isStream ? this.checkKey() : undefined;
     if (duplicate !== undefined && this.#state !== undefined && this.#state.changes()?.size !== 0)
       return duplicate;
-    if (this.access?.deletesSession === true && unfinished !== undefined && this.#journal === undefined)
-      return blockedBy(unfinished);
+    // A call that has overflowed lets a shortening pass.
+    const isChange = this.access?.deletesSession === true || (this.#spendsKey && !unfinished?.overflow);
+    if (isChange && unfinished !== undefined && this.#journal === undefined) return blockedBy(unfinished);
     try {
       const isLast = !this.#isStream && this.#progress?.isRerun !== true;
       const failure =

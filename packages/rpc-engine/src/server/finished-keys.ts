@@ -1,10 +1,14 @@
 // What a sealed state remembers of its last finished calls with a `key` or a `parent`. It is stored data (docs/reference/formats/calls.md).
 import { encodeUtf8 } from '@rserpool/pool-engine/internal';
+import { sessionKeyMark, stepKeyMark } from '../history-name.ts';
+import type { Digest } from './server-options.ts';
 
 /** How many keys a session remembers, unless its holder asks for more. They take about 530 characters of a token. */
 const defaultRememberedKeys = 32;
 /** The most that a holder can ask for. */
 export const maxRememberedKeys = 1_000;
+/** For a holder that stores older keys itself. Only the keys in the state have answers. */
+const keysBeforeMove = 100;
 /** Of the newest answer for a step, whose retry is the most likely one. */
 export const maxKeptAnswerBytes = 16_384;
 /** All answers together take this much for each key of the limit, unless the newest one is larger. */
@@ -17,6 +21,14 @@ const entryLength = 12;
 const failedMark = '!';
 /** Stands in place of the input's digest for a stream that was stopped before its end. */
 const stoppedMark = '...';
+/** The same in a named session, for a call whose steps have ended with an error. */
+const spentMark = '!!!';
+/** Such a call has compensated nothing, so it may run again with the same idempotency keys. The other kind of client would get other ones. */
+const repeatableMark = '~~~';
+/** A key that has left the state begins with a name of this length. */
+export const movedNameLength = 12;
+
+export type FirstCall = 'succeeded' | 'other-input' | 'stopped' | 'failed';
 
 /** The last answer of a call that a step has made, with its value as text. Of any other call, only the code of an error is kept. */
 export type KeptAnswer = readonly [entry: string, type: 'result' | 'error' | 'code', text: string];
@@ -28,12 +40,56 @@ export interface FinishedKeys {
   readonly answers?: readonly KeptAnswer[] | undefined;
 }
 
-export function entryOfSuccess(nameDigest: string, inputDigest: string): string {
-  return nameDigest.slice(0, nameLength) + inputDigest.slice(0, entryLength - nameLength);
+/** What a state remembers of a call that succeeds. @param key as servers get it */
+export function keyEntryOf(digest: Digest, key: string, method: string, inputDigest: () => string): string {
+  // A state needs no scope for its keys. A gateway's headers, and the mark of a token of version 2, can differ in a repeat.
+  const name = key.startsWith(sessionKeyMark) ? key.slice(key.indexOf('[')) : key;
+  const nameDigest = digest(encodeUtf8(JSON.stringify([name, method])));
+  return withEnding(nameDigest, key.startsWith(stepKeyMark) ? nameDigest : inputDigest());
+}
+
+function withEnding(entry: string, ending: string): string {
+  return entry.slice(0, nameLength) + ending.slice(0, entryLength - nameLength);
 }
 
 export function entryOfStop(successEntry: string): string {
-  return entryOfSuccess(successEntry, stoppedMark);
+  return withEnding(successEntry, stoppedMark);
+}
+
+export function entryOfNamedFailure(successEntry: string, isRepeatable: boolean): string {
+  return withEnding(successEntry, isRepeatable ? repeatableMark : spentMark);
+}
+
+export function isRepeatable(entry: string): boolean {
+  return entry.endsWith(repeatableMark);
+}
+
+/** @param own the entry of a call, and `found` that of an earlier one with its key. Both may be in the moved form. */
+export function firstCallOf(own: string, found: string): FirstCall {
+  const ending = found.slice(nameLength - entryLength);
+  if (ending === spentMark || ending === repeatableMark) return 'failed';
+  if (ending === stoppedMark) return 'stopped';
+  return own.endsWith(ending) ? 'succeeded' : 'other-input';
+}
+
+/** An entry as a store may see it. The digest of the input is hashed with that of the key, or it would give small inputs away. */
+export function movedForm(digest: Digest, entry: string): string {
+  const name = digest(encodeUtf8(entry.slice(0, nameLength))).slice(0, movedNameLength);
+  const ending = entry.slice(nameLength);
+  const isMark = ending === stoppedMark || ending === spentMark;
+  return name + (isMark ? ending : digest(encodeUtf8(entry)).slice(0, ending.length));
+}
+
+/** @returns the entries that a holder can look up by a call's key */
+export function movableEntriesOf(finished: FinishedKeys | undefined): string[] {
+  return entriesOf(finished).filter((entry) => !entry.startsWith(failedMark) && !isRepeatable(entry));
+}
+
+function entriesOf(finished: FinishedKeys | undefined): string[] {
+  const { keys = '' } = finished ?? {};
+  return Array.from({ length: keys.length / entryLength }, (_, index) =>
+    keys.slice(index * entryLength, (index + 1) * entryLength),
+  );
 }
 
 /** Such a call has left the state alone. Only its idempotency keys are spent, so a call that gets other ones may run. */
@@ -41,7 +97,7 @@ export function entryOfFailure(idempotencyKey: string): string {
   return (failedMark + idempotencyKey).slice(0, entryLength);
 }
 
-/** @returns the entry of a call with the same key and method, whose input may differ */
+/** @returns the newest entry of a call with the same key and method, whose input may differ */
 export function findSuccess({ keys }: FinishedKeys, entry: string): string | undefined {
   return find(keys, entry.slice(0, nameLength));
 }
@@ -50,19 +106,26 @@ export function hasFailure({ keys }: FinishedKeys, entry: string): boolean {
   return find(keys, entry) !== undefined;
 }
 
-/** A list never gets shorter, so a call that asks for fewer keys does not make a session forget those of its other holders. */
+/**
+ * @param wantedKeys a call that asks for fewer does not make a session forget those of its other holders. With `movesKeys`, the list does
+ * get shorter, unless it has failures that no holder could look up.
+ */
 export function withFinished(
   finished: FinishedKeys | undefined,
   entry: string,
   answer: KeptAnswer | undefined,
   wantedKeys = defaultRememberedKeys,
+  movesKeys = false,
 ): FinishedKeys {
   const { keys: earlier = '', answers: kept = [] } = finished ?? {};
-  const limit = Math.max(
-    defaultRememberedKeys,
-    earlier.length / entryLength,
-    Math.min(wantedKeys, maxRememberedKeys),
-  );
+  const limit =
+    movesKeys && find(earlier, failedMark) === undefined
+      ? keysBeforeMove
+      : Math.max(
+          defaultRememberedKeys,
+          earlier.length / entryLength,
+          Math.min(wantedKeys, maxRememberedKeys),
+        );
   const keys = (earlier + entry).slice(-limit * entryLength);
   const answers = kept.filter(([name]) => find(keys, name) !== undefined);
   if (answer !== undefined && sizeBytesOf(answer) <= maxKeptAnswerBytes) {
@@ -87,7 +150,7 @@ export function shrunk({ keys }: FinishedKeys, maxExtraBytes: number): FinishedK
 }
 
 function find(keys: string, prefix: string): string | undefined {
-  for (let at = 0; at < keys.length; at += entryLength)
+  for (let at = keys.length - entryLength; at >= 0; at -= entryLength)
     if (keys.startsWith(prefix, at)) return keys.slice(at, at + entryLength);
   return undefined;
 }

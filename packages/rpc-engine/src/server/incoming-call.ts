@@ -26,7 +26,6 @@ import { reportException, unserialisable } from './application-exceptions.ts';
 
 /** What a waiting call costs beside its input. */
 const waitingCallBytes = 512;
-const noVerdict = { verdict: undefined, sealedAnswer: undefined };
 
 /**
  * The server's state machine of a call.
@@ -488,9 +487,9 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     else this.#admission.onCallerTimeout();
   }
 
-  /** The default timeout counts from the last step, so each step is judged by itself. */
+  /** The default timeout counts from the last step, so each step is judged by itself. In a named session, steps outlive any deadline. */
   #onSteps(): void {
-    if (this.head.firm === true) return;
+    if (this.head.firm === true && !this.isNamed) return;
     this.#deadlineMs = Infinity;
     this.#admission?.ignoreDuration();
   }
@@ -519,9 +518,8 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   #end(type: 'result' | 'error', value: EncodedValue, form?: ResultForm): void {
     const last = { type, value, form };
     const details = this.#work.finish(last);
-    const { verdict, sealedAnswer } = this.#work.access?.verdictOn(last) ?? noVerdict;
-    if (verdict !== undefined)
-      this.#session.answer('progress', this.head.id, sealedAnswer, { verdict }, false);
+    const told = this.#work.access?.verdictOn(last);
+    if (told !== undefined) this.#session.answer('progress', this.head.id, told.answer, told.details, false);
     this.#session.onEnd(this, type, value, form === undefined ? details : { ...details, ...form });
     const nowMs = this.#link.options.host.nowMs();
     if (!this.#isShed) this.#link.meterOf(this.method)?.onAnswer(this.method, nowMs - this.#readAtMs);

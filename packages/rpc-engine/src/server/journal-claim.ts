@@ -81,11 +81,14 @@ export function claimNewJournal(claimant: Claimant): Journal | CallFailure {
       inputDigest,
       nameDigest,
       keyEntry,
+      hasParent: identity.hasParent || undefined,
       key,
       secret,
     },
   });
-  journal.begin(kept !== undefined, preface);
+  const fingerprint =
+    session.named && session.history?.fingerprint(JSON.stringify([call.method, inputDigest]));
+  journal.begin({ ofState: kept !== undefined, fingerprint }, preface);
   if (kept === undefined) journal.claim(identity.owner);
   return journal;
 }

@@ -151,9 +151,9 @@ export class Journal {
    * The first segment may be empty: the caller must know that the call has steps before one of them runs.
    * @param preface one line in front of the first entry, which a replay skips
    */
-  begin(ofState: boolean, preface = ''): void {
+  begin(details: Pick<AnswerDetails, 'ofState' | 'fingerprint'>, preface = ''): void {
     this.#unsent = preface;
-    this.#opening = { opens: 'new', ofState };
+    this.#opening = { opens: 'new', ...details };
   }
 
   /** Asks the caller for the journal that it holds. */

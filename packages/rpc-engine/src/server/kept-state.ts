@@ -258,7 +258,7 @@ export class KeptState {
    */
   save(session: CookieSender, joins: boolean, history?: string): void {
     this.#sentNumber = this.#number;
-    this.#fitFinishedKeys();
+    this.fitFinishedKeys();
     if (joins && this.#saveChange(session)) return;
     const whole = this.#cookieOf(undefined, history);
     session.sendCookie(whole);
@@ -277,7 +277,7 @@ export class KeptState {
   }
 
   /** The cookie has to fit into a message, and the fields go first. */
-  #fitFinishedKeys(): void {
+  fitFinishedKeys(): void {
     const { finished } = this.#openCalls;
     if (finished === undefined) return;
     const roomBytes = maxValueBytes - extraBytesOf(finished);

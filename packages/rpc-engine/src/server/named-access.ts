@@ -1,19 +1,21 @@
 import { decodeUtf8, encodeUtf8 } from '@rserpool/pool-engine/internal';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
-import type { CallHead } from '../call-messages.ts';
+import type { AnswerDetails, CallHead } from '../call-messages.ts';
 import { isHolderMethod, maxStoredAnswerBytes } from '../named/named-protocol.ts';
-import type { NamedHead, OpenedAnswer, OpenedCall, Verdict } from '../named/named-protocol.ts';
+import type { NamedHead, OpenedAnswer, OpenedCall } from '../named/named-protocol.ts';
 import { decodeText, encodeValue } from '../values.ts';
 import type { CallIdentity } from './call-identity.ts';
 import { encodeFailure } from './encode-reply.ts';
+import { movableEntriesOf, movedForm } from './finished-keys.ts';
+import type { FinishedKeys } from './finished-keys.ts';
 import type { JournalCipher } from './journal.ts';
 import { isUnfinishedCall } from './journal-claim.ts';
 import { blockedBy } from './open-calls.ts';
 import type { NamedState } from './opened-state.ts';
 import { textOfAnswer } from './repeated-key.ts';
 import type { LastAnswer, Repeat } from './repeated-key.ts';
-import type { JournalCiphers } from './server-options.ts';
+import type { Digest, JournalCiphers } from './server-options.ts';
 
 export interface AccessParts {
   readonly head: CallHead;
@@ -21,6 +23,7 @@ export interface AccessParts {
   readonly state: NamedState;
   readonly identity: CallIdentity;
   readonly ciphers: JournalCiphers | undefined;
+  readonly digest: Digest;
 }
 
 /**
@@ -31,12 +34,14 @@ export class NamedAccess {
   /** The present run of the handler has asked for that. */
   deletesSession = false;
   readonly #parts: AccessParts;
+  readonly #firstKeys: FinishedKeys | undefined;
   /** The state's number when the call passed the hooks and `owner`. Undefined until it has. */
   #admittedAt: number | undefined;
   #repeatsUnfinished = false;
 
   constructor(parts: AccessParts) {
     this.#parts = parts;
+    this.#firstKeys = parts.state.kept.openCalls.finished;
   }
 
   /** Whether a service with owners lets this caller claim the state. An id proves nothing, unlike a token. */
@@ -68,16 +73,31 @@ export class NamedAccess {
     };
   }
 
-  /** @returns undefined if the call has not passed the hooks and `owner` */
-  verdictOn(last: LastAnswer): { verdict: Verdict; sealedAnswer?: Uint8Array | undefined } | undefined {
+  /** @returns what the holder is told before the last answer; undefined if the call has not passed the hooks and `owner` */
+  verdictOn(last: LastAnswer): { details: AnswerDetails; answer?: Uint8Array | undefined } | undefined {
     const { kept, isOutdated } = this.#parts.state;
     if (this.#admittedAt === undefined) return undefined;
-    if (this.#repeatsUnfinished) return { verdict: 'repeats' };
+    if (this.#repeatsUnfinished) return { details: { verdict: 'repeats' } };
     const isDeleted = this.deletesSession && last.type === 'result';
-    if (!isDeleted && kept.number === this.#admittedAt) return { verdict: isOutdated ? 'outdated' : 'read' };
-    if (!isDeleted) return { verdict: 'changed', sealedAnswer: this.#seal(last) };
-    // Its result may be an export of what is deleted.
-    return { verdict: 'deleted', sealedAnswer: last.value === undefined ? this.#seal(last) : undefined };
+    if (!isDeleted && kept.number === this.#admittedAt)
+      return { details: { verdict: isOutdated ? 'outdated' : 'read' } };
+    const details = {
+      verdict: isDeleted ? 'deleted' : 'changed',
+      movedKeys: this.#movedKeys(isDeleted),
+    } as const;
+    // The result of a deletion may be an export of what is deleted.
+    return { details, answer: isDeleted && last.value !== undefined ? undefined : this.#seal(last) };
+  }
+
+  #movedKeys(isDeleted: boolean): string[] | undefined {
+    const { state, named, digest } = this.#parts;
+    if (named.movesKeys !== true) return undefined;
+    state.kept.fitFinishedKeys();
+    const { finished } = state.kept.openCalls;
+    if (finished === this.#firstKeys && !isDeleted) return undefined;
+    const [before, after] = [new Set(movableEntriesOf(this.#firstKeys)), new Set(movableEntriesOf(finished))];
+    const moved = isDeleted ? before.union(after) : before.difference(after);
+    return [...moved].map((entry) => movedForm(digest, entry));
   }
 
   get #answerCipher(): JournalCipher | undefined {

@@ -14,6 +14,8 @@ export interface UnfinishedCall {
   readonly nameDigest: string | undefined;
   /** What the state remembers of that key if the call succeeds. It can be resumed without the key. */
   readonly keyEntry?: string | undefined;
+  /** A step has made it, and needs its answer whoever finishes it. */
+  readonly hasParent?: boolean | undefined;
   /** The idempotency key of its first try, which all later ones get too. */
   readonly key: string;
   /** Seals its journal. It is drawn anew for each, so a journal fits no other call or state. */

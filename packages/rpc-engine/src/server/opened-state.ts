@@ -1,8 +1,6 @@
 import type { CookieRefusal } from '@rserpool/pool-engine';
 import type { Open } from '../call-messages.ts';
 import { historyNameOf, tokenNameOf } from '../history-name.ts';
-import { changedNames } from '../state-fields.ts';
-import type { Fields } from '../state-fields.ts';
 import { KeptState } from './kept-state.ts';
 import type { CallService } from './served-call.ts';
 import type { CallServerOptions } from './server-options.ts';
@@ -60,15 +58,9 @@ export function openState(
   const hasRandomDefaults = areRandom(service, kept);
   if (id === undefined) return { kept, cookies, history, keepsWhole, hasRandomDefaults };
   const isStored = cookie !== undefined;
-  const isOutdated = isStored
-    ? !cookies.hasCurrentKey || kept.number !== kept.sentNumber
-    : (differsFrom(service.firstFields, kept) ?? hasRandomDefaults);
+  const isOutdated = isStored && (!cookies.hasCurrentKey || kept.number !== kept.sentNumber);
   // No step starts and no answer leaves before its holder has stored the defaults, so they need no handover.
   return { kept, cookies, history, hasRandomDefaults: false, named: { id, kept, isStored, isOutdated } };
-}
-
-function differsFrom(first: Fields | undefined, { fields }: KeptState): boolean | undefined {
-  return first && changedNames(first, fields).length > 0;
 }
 
 /** Of the first session that draws a default, nobody can tell. */

@@ -9,13 +9,15 @@ import type { CallIdentity } from './call-identity.ts';
 import type { ResultForm } from './encode-reply.ts';
 import {
   entryOfFailure,
-  entryOfStop,
+  entryOfNamedFailure,
   findSuccess,
+  firstCallOf,
   hasFailure,
+  isRepeatable,
   maxKeptAnswerBytes,
   withFinished,
 } from './finished-keys.ts';
-import type { FinishedKeys, KeptAnswer } from './finished-keys.ts';
+import type { FinishedKeys, FirstCall, KeptAnswer } from './finished-keys.ts';
 import type { KeptState } from './kept-state.ts';
 
 export interface LastAnswer {
@@ -32,50 +34,48 @@ export interface Repeat {
   readonly answer: LastAnswer | undefined;
 }
 
-export function repeatOf(finished: FinishedKeys, method: string, identity: CallIdentity): Repeat | undefined {
+export function repeatOf(finished: FinishedKeys, head: CallHead, identity: CallIdentity): Repeat | undefined {
   const entry = identity.keyEntry;
   if (entry === undefined) return undefined;
-  const success = findSuccess(finished, entry);
-  const found = success ?? entryOfFailure(identity.keyFor(identity.owner));
-  if (success === undefined && !hasFailure(finished, found)) return undefined;
-  const first = firstCallOf(entry, success);
+  const [own, other] = [entry, head.named?.otherKeyEntry].map((each) => each && findSuccess(finished, each));
+  const byKey = own === undefined || isRepeatable(own) ? other : own;
+  const found = byKey ?? entryOfFailure(identity.keyFor(identity.owner));
+  if (byKey === undefined && !hasFailure(finished, found)) return undefined;
+  const first = byKey === undefined ? 'failed' : firstCallOf(entry, byKey);
   const needsAnswer = identity.hasParent && (first === 'succeeded' || first === 'failed');
-  const [, type, text = ''] = finished.answers?.find(([name]) => name === found) ?? [];
+  const [, type, text = ''] = finished.answers?.findLast(([name]) => name === found) ?? [];
   const isKept = needsAnswer && type !== undefined && type !== 'code';
   const code = type === 'error' ? codeOf(text) : type === 'code' ? text : undefined;
   return {
-    failure: {
-      ...duplicateKey(method, first, needsAnswer),
-      data: { first, ...(code !== undefined && { code }) },
-    },
+    failure: duplicateKey(head.method, first, identity.hasParent, code),
     answer: isKept ? { type, value: encodeValue(decodeText(text)) } : undefined,
   };
 }
 
-/**
- * Makes a state remember a call that has changed it, or whose steps have finished.
- * @param isStream its items are not kept, so its last answer is of no use
- */
-export function rememberKey(
-  kept: KeptState,
-  { head, identity, isStream }: { head: CallHead; identity: CallIdentity; isStream: boolean },
-  entry: string,
-  last: LastAnswer,
-): void {
-  const name = last.type === 'result' ? entry : entryOfFailure(identity.readKey());
-  const isKept = identity.hasParent && !isStream && (last.value?.length ?? 0) <= maxKeptAnswerBytes;
+interface FinishedCall {
+  readonly head: CallHead;
+  readonly identity: CallIdentity;
+  /** A step has made it, which needs its last answer in a retry. That of a stream is of no use. */
+  readonly keepsAnswer: boolean;
+  /** It has failed without a change, and cannot have compensated anything. */
+  readonly isRepeatable: boolean;
+}
+
+/** Makes a state remember a call that has returned, or whose steps have finished. */
+export function rememberKey(kept: KeptState, call: FinishedCall, entry: string, last: LastAnswer): void {
+  const { named, rememberedKeys } = call.head;
+  const movesKeys = named?.movesKeys === true;
+  let name = entry;
+  if (last.type === 'error')
+    name = movesKeys
+      ? entryOfNamedFailure(entry, call.isRepeatable)
+      : entryOfFailure(call.identity.readKey());
+  const isKept = call.keepsAnswer && (last.value?.length ?? 0) <= maxKeptAnswerBytes;
   let answer: KeptAnswer | undefined;
   if (isKept) answer = [name, last.type, textOfAnswer(last)];
   else if (last.type === 'error') answer = [name, 'code', codeOf(textOfAnswer(last))];
   const { finished } = kept.openCalls;
-  kept.setOpenCalls({ finished: withFinished(finished, name, answer, head.rememberedKeys) });
-}
-
-/** @param found the session's entry with the same key and method, unless that call has failed */
-function firstCallOf(entry: string, found: string | undefined): keyof typeof firstCalls {
-  if (found === undefined) return 'failed';
-  if (found === entry) return 'succeeded';
-  return found === entryOfStop(entry) ? 'stopped' : 'other-input';
+  kept.setOpenCalls({ finished: withFinished(finished, name, answer, rememberedKeys, movesKeys) });
 }
 
 function codeOf(errorText: string): string {
@@ -107,10 +107,22 @@ const firstCalls = {
   },
 } as const;
 
-function duplicateKey(method: string, first: keyof typeof firstCalls, needsAnswer: boolean): CallFailure {
+/** @param code of the first call's error */
+export function duplicateKey(
+  method: string,
+  first: FirstCall,
+  hasParent: boolean,
+  code?: string,
+): CallFailure {
   const { done, text } = firstCalls[first];
+  const needsAnswer = hasParent && (first === 'succeeded' || first === 'failed');
   const message = needsAnswer
     ? `${method}: this call has finished before, probably in an earlier attempt of its step, and the session has not kept its answer. Catch this error inside the step, and read the state.`
     : `${method}: a call with this key ${text}`;
-  return { code: callFailures.duplicateKey, message, done };
+  return {
+    code: callFailures.duplicateKey,
+    message,
+    done,
+    data: { first, ...(code !== undefined && { code }) },
+  };
 }

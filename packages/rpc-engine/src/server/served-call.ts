@@ -111,8 +111,6 @@ export interface CallService {
   readonly newState: (() => object) | undefined;
   /** Brings a stored state up to date, in place. `stored` has all its fields, also those that now name a getter or a method. */
   readonly migrate?: ((state: object, stored: object) => void) | undefined;
-  /** Of a state that it has made at its start. A new named session that differs has random defaults. */
-  readonly firstFields?: ReadonlyMap<string, string> | undefined;
   /** Properties of what it makes that are no part of the state. */
   readonly outsideState?: ReadonlySet<PropertyKey> | undefined;
   /** Default: `maxValueBytes`, which is also the most. */

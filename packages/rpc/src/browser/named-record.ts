@@ -66,8 +66,10 @@ export class NamedRecord {
     this.session = session;
     this.#id = isResume ? randomName() : call.id;
     ended.addEventListener('abort', () => {
+      // A Stop may end a stream, and ends the wait of a resume. Any other call goes on.
+      const mayHaveEnded = session.stops.has(this) && (session.stream === this || isResume);
       if (session.stream === this) session.stream = undefined;
-      if (this.isUnfinished && !session.stops.has(this)) session.unfinished = { ...call, id: this.#storedId };
+      if (this.isUnfinished && !mayHaveEnded) session.unfinished = { ...call, id: this.#storedId };
     });
   }
 

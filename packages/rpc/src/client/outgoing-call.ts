@@ -142,6 +142,7 @@ export class OutgoingCall implements CallObserver {
       input,
       meta: this.#hooked?.meta ?? options.meta,
       key,
+      isKeyChosen: options.key !== undefined,
       hasParent: this.#request.isKeyedInStep || undefined,
       deadlineMs: this.#deadlineMs,
       isDeadlineExplicit: this.#isDeadlineExplicit,

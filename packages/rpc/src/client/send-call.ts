@@ -1,5 +1,5 @@
 // Hands a try to the engine, in the way that its kind of session needs.
-import { isHolderMethod, NamedCall, NamedSession, PendingCall } from '@rserpool/rpc-engine';
+import { finishMethod, isHolderMethod, NamedCall, NamedSession, PendingCall } from '@rserpool/rpc-engine';
 import type { CallHandle, CallObserver, CallOrder, CallSession } from '@rserpool/rpc-engine';
 import type { CallRequest, CallTarget } from './call-request.ts';
 
@@ -13,7 +13,8 @@ export function sendCall(
   const { session, pool } = target;
   if (!(session instanceof NamedSession))
     return (session ?? pool.client).call(order, observer, pendingOf(earlier));
-  if (order.isSave === true || isHolderMethod(order.method)) return session.upkeep(order, observer);
+  const isUpkeep = order.isSave === true || isHolderMethod(order.method) || order.method === finishMethod;
+  if (isUpkeep) return session.upkeep(order, observer);
   return session.call(
     order,
     observer,

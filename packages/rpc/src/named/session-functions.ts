@@ -70,7 +70,8 @@ export async function unfinished(
   const methods = methodsOfNamed('unfinished', session);
   const found = (await methods.call(unfinishedMethod, undefined, options)) as FoundCall | undefined;
   if (found === undefined) return undefined;
-  const { id, ...call } = found;
+  const { id, method, input, ageMs, isRunning, isStopped } = found;
+  const call = { method, input, ageMs, isRunning, isStopped };
   const resumes = { resumes: id, resumesStopped: call.isStopped };
   const withMeta = (given?: CallOptions): CallOptions => ({
     ...(options?.meta && { meta: options.meta }),

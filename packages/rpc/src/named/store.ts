@@ -1,12 +1,14 @@
 // The application's store of named sessions, and the engine's access to it.
 import type { CallClient, HolderParts, StoredValue, StorePort, StoreResult } from '@rserpool/rpc-engine';
-import { check } from '@rserpool/pool/internal';
+import { StoreGate, WriteQueues } from '@rserpool/rpc-engine';
+import { check, heapSize } from '@rserpool/pool/internal';
 import type { Check } from '@rserpool/pool/internal';
 import { messageOf } from '@rserpool/runtime';
+import { digest } from '../server/state-keys.ts';
 
 /** What a {@link Store} keeps under a name. Both are ASCII text. */
 export interface StoreEntry {
-  /** 16 characters that differ for each write. */
+  /** Up to 16 characters that differ for each write. */
   readonly tag: string;
   /** A session or a part of one, whose data is encrypted. Keep it as text. */
   readonly value: string;
@@ -41,7 +43,7 @@ export const storeCheck: Check = check("an object with the methods 'get' and 'se
 
 /** A database would change or reject the other characters. */
 export function isSessionId(value: unknown): value is string {
-  return typeof value === 'string' && /^[^\p{Cc}\p{Cs}]{1,200}$/u.test(value);
+  return typeof value === 'string' && value.length <= 400 && /^[^\p{Cc}\p{Cs}]{1,200}$/u.test(value);
 }
 
 export const sessionIdCheck: Check = check(
@@ -49,16 +51,44 @@ export const sessionIdCheck: Check = check(
   isSessionId,
 );
 
+/** Of the heap. An entry is in memory several times while its call runs. */
+const entriesHeapShare = 1 / 8;
+/** Stands for a removed entry in a store without `delete`. */
+const removedEntry: StoreEntry = { tag: 'removed', value: '{"version":2,"isRemoved":true}' };
+
 export function holderPartsOf(client: CallClient, pool: string, store: Store): HolderParts {
-  return { client, pool, store: portOf(store), wallClockMs: () => Date.now(), calls: new Set() };
+  const maxBytes = entriesHeapShare * heapSize().oldGenerationBytes;
+  const gate = new StoreGate(portOf(store), client.options.host, maxBytes);
+  return {
+    client,
+    pool,
+    gate,
+    writers: new WriteQueues(),
+    digest,
+    wallClockMs: () => Date.now(),
+    calls: new Set(),
+  };
 }
 
 function portOf(store: Store): StorePort {
   return {
     get: (name, onEnd) => void resultOf(() => store.get(name), readEntry).then(onEnd),
-    set: (name, entry, expectedTag, onEnd) =>
-      void resultOf(() => store.set(name, { ...entry }, expectedTag, { isUnfinished: false }), readIsWritten).then(onEnd),
+    set: (name, { tag, value, isUnfinished = false }, expectedTag, onEnd) =>
+      void resultOf(() => store.set(name, { tag, value }, expectedTag, { isUnfinished }), readIsWritten).then(
+        onEnd,
+      ),
+    remove: (name, onEnd) =>
+      void resultOf(
+        () => remove(store, name),
+        (value) => ({ value }),
+      ).then(onEnd),
   };
+}
+
+async function remove(store: Store, name: string): Promise<unknown> {
+  if (store.delete !== undefined) return store.delete(name);
+  const { tag } = (await store.get(name)) ?? removedEntry;
+  return tag === removedEntry.tag || store.set(name, { ...removedEntry }, tag, { isUnfinished: false });
 }
 
 async function resultOf<Value>(
@@ -78,6 +108,7 @@ async function resultOf<Value>(
 function readEntry(result: unknown): StoreResult<StoredValue | undefined> {
   if (result === undefined || result === null) return { value: undefined };
   const { tag, value } = result as Record<string, unknown>;
+  if (value === removedEntry.value) return { value: undefined };
   if (typeof tag === 'string' && tag !== '' && typeof value === 'string') return { value: { tag, value } };
   return {
     error: "'get' must return undefined, or the strings 'tag' and 'value' that 'set' was given",

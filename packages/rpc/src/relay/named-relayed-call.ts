@@ -18,7 +18,7 @@ import type {
   CallTry,
   HolderParts,
   StepStatus,
-  UpkeepCall,
+  StoreCall,
 } from '@rserpool/rpc-engine';
 import { TransportError } from '@rserpool/pool-engine';
 import type { Timer } from '@rserpool/pool-engine';
@@ -27,7 +27,6 @@ import { AsyncContext } from '@rserpool/runtime';
 import type { Update } from '../browser/frames.ts';
 import type { NamedTry } from '../browser/protocol.ts';
 import { wireKeyOf } from '../client/call-request.ts';
-import { digest } from '../server/state-keys.ts';
 import { FrameWriter } from './frame-writer.ts';
 import type { FrameSource } from './frame-writer.ts';
 import { startPosition } from './page-request.ts';
@@ -37,19 +36,11 @@ import { wireErrorOf } from './wire-error.ts';
 
 /** How long a response that has been ended for a buffering proxy waits for the page's lookup. */
 const pauseLimitMs = 30_000;
-/** A stream with steps whose page has gone waits for a retry or a Stop first. An endless one must not run on for ever. */
-const unattended = { afterMs: 5_000, maxMs: 900_000, maxItems: 100_000 };
+/** A stream with steps whose page has gone waits this long for a retry or a Stop, before it goes on alone. */
+const awaitPageMs = 5_000;
 
 const waitsForCall = 'another call is changing the session, or running its steps';
 const waitsForStore = "the session's store has not answered";
-
-/** Who reads the items of the run. */
-type Reader =
-  | { readonly name: 'page' }
-  /** The connection has closed, which may be a Stop or a network failure. */
-  | { readonly name: 'missing'; readonly timer: Timer }
-  /** The stream runs to its end alone, unless it gets to this item or the timer fires. */
-  | { readonly name: 'nobody'; readonly timer: Timer; readonly maxItems: number };
 
 /**
  * Carries one run of a page's call in a named session. The relay is the session's holder, so the page gets neither a token nor a journal,
@@ -66,7 +57,7 @@ export class NamedRelayedCall implements CallObserver, FrameSource, RelayedRun {
   readonly #callEnded = deferred();
   readonly #parts: RunParts;
   /** Undefined if the input exceeds a limit. */
-  readonly #call: NamedCall | UpkeepCall | undefined;
+  readonly #call: StoreCall | undefined;
   /** The request is a Stop, or commits a stream that its reader has left. */
   readonly #isStop: boolean;
   /** What the page has once the frames so far have arrived. */
@@ -76,7 +67,8 @@ export class NamedRelayedCall implements CallObserver, FrameSource, RelayedRun {
   /** Items that the page has confirmed, or has been asked to. */
   #itemsAsked: number;
   #isStream = false;
-  #reader: Reader = { name: 'page' };
+  /** Defined once the connection has closed, which may be a Stop or a network failure. */
+  #pageTimer: Timer | undefined;
 
   constructor(parts: RunParts, holder: HolderParts, named: NamedTry) {
     const { method, request, respond, newTicket } = parts;
@@ -112,7 +104,7 @@ export class NamedRelayedCall implements CallObserver, FrameSource, RelayedRun {
   move(): void {
     const [call, onEnd] = [this.#call, (): void => this.writer.move()];
     if (call === undefined) onEnd();
-    else if (call instanceof NamedCall && this.#reader.name === 'page') call.handOver(onEnd);
+    else if (call instanceof NamedCall && this.#pageTimer === undefined) call.handOver(onEnd);
     else call.close(onEnd);
   }
 
@@ -143,10 +135,7 @@ export class NamedRelayedCall implements CallObserver, FrameSource, RelayedRun {
     if (call === undefined || !(call.isUnfinished || this.#isStop)) return this.#call?.close(() => undefined);
     if (call.progress === 'ended') return;
     call.expectTakeover();
-    this.#reader = {
-      name: 'missing',
-      timer: this.#host.setTimer(unattended.afterMs, () => this.#goOnAlone()),
-    };
+    this.#pageTimer = this.#host.setTimer(awaitPageMs, () => call.goOnAlone());
   }
 
   // What its call says.
@@ -183,9 +172,6 @@ export class NamedRelayedCall implements CallObserver, FrameSource, RelayedRun {
     // The page takes an item when its reader asks, and must not learn sooner what follows it.
     this.writer.split();
     this.#prefixes = prefixes;
-    if (this.#reader.name !== 'nobody') return;
-    if (position.items < this.#reader.maxItems) this.#readAlone();
-    else this.#giveUp();
   }
 
   onAwaitsReader(): void {
@@ -207,7 +193,7 @@ export class NamedRelayedCall implements CallObserver, FrameSource, RelayedRun {
   onEnd(outcome: CallOutcome): void {
     const failure = 'failure' in outcome ? outcome.failure : undefined;
     const ownCode = failure?.isReply === true ? undefined : failure?.code;
-    if (this.#reader.name !== 'page') this.#reader.timer.cancel();
+    this.#pageTimer?.cancel();
     this.#callEnded.resolve();
     if (ownCode === callFailures.closed) return; // the page has gone, or is about to be moved
     if (this.#methodCall?.isUnfinished === true) this.writer.add(this.#opening);
@@ -238,8 +224,8 @@ export class NamedRelayedCall implements CallObserver, FrameSource, RelayedRun {
       method,
       input: encodeValue(takeInput(), 'input'),
       meta: caller.meta,
-      // As in other sessions, a page cannot use up the keys of the application's own clients.
-      key: key ? wireKeyOf(pool.name, `owner/${digest(key)}`) : undefined,
+      key: key ? wireKeyOf(pool.name, key) : undefined,
+      isKeyChosen: Boolean(key),
       deadlineMs: pool.host.nowMs() + (leftMs ?? Infinity),
       isDeadlineExplicit: firm === true,
       page: {
@@ -296,25 +282,6 @@ export class NamedRelayedCall implements CallObserver, FrameSource, RelayedRun {
   #tellWait(waits: string): void {
     if (waits !== this.#waitsFor) this.writer.add({ waits });
     this.#waitsFor = waits;
-  }
-
-  #goOnAlone(): void {
-    const timer = this.#host.setTimer(unattended.maxMs, () => this.#giveUp());
-    this.#reader = { name: 'nobody', timer, maxItems: this.#position.items + unattended.maxItems };
-    if (this.#isStream) this.#readAlone();
-  }
-
-  #readAlone(): void {
-    this.#methodCall?.giveCredit(this.#position.items);
-    this.#methodCall?.confirmRead(this.#position.items);
-  }
-
-  #giveUp(): void {
-    const { pool, method } = this.#parts;
-    this.#call?.close(() => {
-      const text = `a call of '${method}' has not ended within ${unattended.maxMs} ms or ${unattended.maxItems} items after its page had gone, so it stays unfinished`;
-      this.#host.log('warn', 'unattended call given up', { text, pool: pool.name, method });
-    });
   }
 
   #addValue(name: 'item' | 'result', value: unknown, more?: Update): void {

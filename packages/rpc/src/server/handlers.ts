@@ -21,7 +21,6 @@ import { shownMessage } from './shown-message.ts';
 export class Handlers implements CallService {
   readonly newState: (() => object) | undefined;
   readonly outsideState: ReadonlySet<PropertyKey> | undefined;
-  readonly firstFields: CallService['firstFields'];
   readonly once: ReadonlySet<string>;
   readonly methods: readonly string[];
   readonly hidesSave: boolean;
@@ -54,9 +53,7 @@ export class Handlers implements CallService {
     const target: unknown = Session === undefined ? handlers : Session.prototype;
     if (typeof target !== 'object' || target === null)
       throw wrongArgument('serve', 'an object with methods, or a class', handlers);
-    const first = Session && checkStateClass(Session, options.maxStateBytes);
-    this.outsideState = first?.outside;
-    this.firstFields = first?.fields;
+    this.outsideState = Session && checkStateClass(Session, options.maxStateBytes);
     this.newState = Session && (() => new Session());
     const methods = servedMethods(target, options.methods);
     if (methods.size === 0) throw wrongArgument('serve', 'at least one method', handlers);

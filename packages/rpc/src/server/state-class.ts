@@ -16,15 +16,11 @@ const bases = new Map<string, SessionClass>([
   ['EventTarget', EventTarget],
 ]);
 
-/** What a first instance of a class has shown. */
-interface FirstInstance {
-  /** The properties that are no part of the state. */
-  readonly outside: ReadonlySet<PropertyKey>;
-  readonly fields: KeptState['fields'];
-}
-
-/** @throws RSerPoolError invalid-argument */
-export function checkStateClass(Session: SessionClass, maxStateBytes?: number): FirstInstance {
+/**
+ * @returns the properties of an instance that are no part of the state
+ * @throws RSerPoolError invalid-argument
+ */
+export function checkStateClass(Session: SessionClass, maxStateBytes?: number): ReadonlySet<PropertyKey> {
   const wrong = (text: string): Error => wrongHandler(`class ${Session.name}: ${text}`);
   const lost = 'would be lost when a session moves to another server';
   const { own, base } = ancestryOf(Session.prototype as object);
@@ -44,7 +40,7 @@ export function checkStateClass(Session: SessionClass, maxStateBytes?: number): 
   try {
     const kept = new KeptState(() => instance, [], outside, undefined, maxStateBytes);
     kept.replace(instance);
-    return { outside, fields: kept.fields };
+    return outside;
   } catch (thrown) {
     throw wrong(`${messageOf(thrown)}: ${dependencies}`);
   }
