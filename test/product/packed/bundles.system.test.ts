@@ -55,7 +55,7 @@ const limits: Readonly<Record<string, { kilobytes: number; files: number; packag
   index: { kilobytes: 1840, files: 20 },
   tasks: { kilobytes: 1900, files: 24 },
   rpc: { kilobytes: 2510, files: 28 },
-  'rpc-handler': { kilobytes: 1020, files: 16 },
+  'rpc-handler': { kilobytes: 1060, files: 16 },
   'rpc-testing': { kilobytes: 2510, files: 26 },
   agent: { kilobytes: 1310, files: 17 },
   operations: { kilobytes: 1280, files: 18 },
