@@ -8,8 +8,6 @@ const database = new Pool({
   connectionTimeoutMillis: 5_000,
   // A failover can leave connections silent. After this time, the query fails and the pool drops its connection.
   query_timeout: 10_000,
-  // That does not stop the statement, so without this, retries would pile up behind a lock.
-  statement_timeout: 9_000,
 });
 database.on('error', (error) => console.error(`An idle database connection failed: ${error.message}`));
 

@@ -34,6 +34,9 @@ boss.on('error', console.error);
 
 export async function prepareDatabase(): Promise<void> {
   await pool.query(`
+    SELECT pg_advisory_xact_lock(hashtext('checkout_orders')); -- servers may start at the same time
+    -- Ends a query whose client has timed out. Otherwise retries would pile up behind a lock, and use up the connections.
+    ALTER ROLE CURRENT_USER SET client_connection_check_interval = '1s';
     CREATE TABLE IF NOT EXISTS checkout_orders (
       id              uuid PRIMARY KEY DEFAULT gen_random_uuid(),
       step_key        text NOT NULL UNIQUE,
