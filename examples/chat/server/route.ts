@@ -2,7 +2,8 @@
 import { type Call, CallError, handler } from 'rserpool/rpc/handler';
 import { userOf } from '../demo/login.ts';
 import { Conversation, inputs } from './conversation.ts';
-import { sessionIds, store } from './store.ts';
+import { sessionIds } from './session-ids.ts';
+import { store } from './store.ts';
 
 const managersMethods = ['decide', 'customers'];
 

@@ -1,29 +1,27 @@
-// Keeps the conversations in PostgreSQL, in the table of schema.sql.
+// Keeps named sessions in PostgreSQL, in the table of schema.sql.
 import pg from 'pg';
 import type { Store, StoreEntry } from 'rserpool/rpc/handler';
 
-const db = new pg.Pool({ connectionString: process.env['DATABASE_URL'] });
-// Without a listener, a broken idle connection would end the process.
-db.on('error', (error) => console.error(`A database connection has failed: ${error.message}`));
+const limits = { connectionTimeoutMillis: 5_000, query_timeout: 5_000 }; // drop silent connections
+export const db = new pg.Pool({ connectionString: process.env['DATABASE_URL'], ...limits });
+db.on('error', (error) => console.error(error.message));
+
+// Replicas reject the DELETE, which prevents stale reads.
+const select = `WITH guard AS (DELETE FROM sessions WHERE false)
+  SELECT tag, value FROM sessions WHERE name = $1`;
+const insert = `INSERT INTO sessions (name, tag, value, unfinished)
+  VALUES ($1, $2, $3, $4) ON CONFLICT DO NOTHING`;
+const update = `UPDATE sessions SET (tag, value, unfinished, written_at) = ($2, $3, $4, now())
+  WHERE name = $1 AND tag = $5`;
+const list = 'SELECT name FROM sessions WHERE unfinished AND starts_with(name, $1)';
 
 export const store: Store = {
-  async get(name) {
-    const select = 'SELECT tag, value FROM chat_sessions WHERE name = $1';
-    return (await db.query<StoreEntry>(select, [name])).rows[0];
+  get: async (name) => (await db.query<StoreEntry>(select, [name])).rows[0],
+  async set(name, { tag, value }, expectedTag, { isUnfinished }) {
+    const row = [name, tag, value, isUnfinished];
+    const written = expectedTag === '' ? db.query(insert, row) : db.query(update, [...row, expectedTag]);
+    return (await written).rowCount === 1;
   },
-  async set(name, { tag, value }, expectedTag) {
-    const insert = 'INSERT INTO chat_sessions VALUES ($1, $2, $3) ON CONFLICT DO NOTHING';
-    const update = 'UPDATE chat_sessions SET tag = $2, value = $3 WHERE name = $1 AND tag = $4';
-    const { rowCount } = await (expectedTag === ''
-      ? db.query(insert, [name, tag, value])
-      : db.query(update, [name, tag, value, expectedTag]));
-    return rowCount === 1;
-  },
+  delete: (name) => db.query('DELETE FROM sessions WHERE name = $1', [name]),
+  listUnfinished: async (prefix) => (await db.query(list, [prefix])).rows.map((row) => row.name),
 };
-
-/** An entry's name is the pool's name, a slash and the session's id. */
-export async function sessionIds(pool: string): Promise<string[]> {
-  const select = 'SELECT name FROM chat_sessions WHERE starts_with(name, $1) ORDER BY name';
-  const { rows } = await db.query<{ name: string }>(select, [`${pool}/`]);
-  return rows.map(({ name }) => name.slice(pool.length + 1));
-}

@@ -26,6 +26,15 @@ test.each([
   expect(shown).toBe(code.join('\n'));
 });
 
+test('the stores of the manual are the files that CI runs against their databases', () => {
+  const section = /^## Stores\n([^]*?)^## /m.exec(read('docs/rpc/named-sessions.md'))?.[1] ?? '';
+  const withoutFirstLine = (path: string): string => read(path).replace(/.*\n/, '');
+  expect(Array.from(section.matchAll(/```\w+\n([^]*?)```/g), ([, code]) => code)).toEqual([
+    read('examples/chat/server/schema.sql'),
+    ...['examples/chat/server/store.ts', 'examples/redis-store/store.ts'].map(withoutFirstLine),
+  ]);
+});
+
 const links = files
   .filter((path) => path.endsWith('.md'))
   .flatMap((page) =>

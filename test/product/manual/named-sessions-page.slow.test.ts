@@ -1,13 +1,6 @@
-// Runs the manual's recipes for named sessions as they are printed, with real databases that are killed meanwhile.
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { Subprocess } from '@rserpool/runtime/subprocess';
-import { freePorts } from '@rserpool/testkit';
-import { lacks, missingProgram } from '@rserpool/testkit/needs';
-import { missingPostgres, Postgres } from '@rserpool/testkit/postgres';
-import { Redis } from 'ioredis';
-import pg from 'pg';
+// Runs the manual's examples for named sessions as they are printed, on PostgreSQL.
+import { lacks } from '@rserpool/testkit/needs';
+import { missingPostgres } from '@rserpool/testkit/postgres';
 import {
   type Call,
   connect,
@@ -19,7 +12,8 @@ import {
 } from 'rserpool/rpc';
 import { testPool } from 'rserpool/rpc/testing';
 import { expect, onTestFinished, test } from 'vitest';
-import { blocksOf, readPage } from './page-blocks.ts';
+import { openPostgresStore, startPostgres } from './databases.ts';
+import { readPage } from './page-blocks.ts';
 import { evaluate, examples } from './page-examples.ts';
 
 const page = 'rpc/named-sessions.md';
@@ -31,40 +25,8 @@ function run<Result>(heading: string, names: object, result = ''): Promise<Resul
 }
 
 async function postgresStore() {
-  const postgres = await Postgres.start();
-  onTestFinished(() => postgres.stop());
-  await postgres.query(
-    blocksOf(readPage(`docs/${page}`)).find(({ language }) => language === 'sql')?.code ?? '',
-  );
-  const names = { pg, process: { env: { DATABASE_URL: postgres.url } }, console: { error: silent } };
-  const { db, store } = await run<{ db: pg.Pool; store: Store }>('PostgreSQL', names, '{ db, store }');
-  onTestFinished(() => db.end());
-  return { db, store, restart: () => postgres.crash().then(() => postgres.boot()) };
-}
-
-async function redisStore() {
-  const [[port], folder] = [await freePorts(1), mkdtempSync(join(tmpdir(), 'rserpool-redis-'))];
-  const durable = ['--appendonly', 'yes', '--appendfsync', 'always', '--maxmemory-policy', 'noeviction'];
-  const boot = async (): Promise<Subprocess> => {
-    const command = ['redis-server', '--bind', '127.0.0.1', '--port', String(port), ...durable];
-    const started = new Subprocess(command, { name: 'Redis', cwd: folder });
-    await started.stdout.take((line) => line.includes('Ready to accept connections'));
-    return started;
-  };
-  let server = await boot();
-  const names = { Redis, process: { env: { REDIS_URL: `redis://127.0.0.1:${port}` } } };
-  const { redis, store } = await run<{ redis: Redis; store: Store }>('Redis', names, '{ redis, store }');
-  redis.on('error', () => undefined);
-  onTestFinished(async () => {
-    redis.disconnect();
-    await server.stop('SIGKILL');
-    rmSync(folder, { recursive: true });
-  });
-  const restart = async (): Promise<void> => {
-    await server.stop('SIGKILL');
-    server = await boot();
-  };
-  return { store, restart };
+  const postgres = await startPostgres();
+  return openPostgresStore(postgres.url);
 }
 
 /** @param onStep gets the step's text and name, and its key */
@@ -87,37 +49,6 @@ async function chatsOn(store: Store, onStep: (step: string, key: string) => unkn
   onTestFinished(() => pool.close());
   return pool;
 }
-
-for (const [name, start, missing] of [
-  ['PostgreSQL', postgresStore, missingPostgres()],
-  ['Redis', redisStore, missingProgram('redis-server')],
-] as const)
-  test.skipIf(lacks(missing))(`racing holders lose and double nothing while ${name} is killed`, async () => {
-    const { store, restart } = await start();
-    const keys = new Map<string, string>();
-    const chats = await chatsOn(store, (step, key) => void keys.set(key, step));
-    const { pool, registrars } = chats.testAddress;
-    let restarts = Promise.resolve();
-    const talk = async (holder: number): Promise<void> => {
-      const client = connect<new () => Record<'ask' | 'add', (text: string) => void>>(pool, {
-        registrars,
-        store,
-        log: silent,
-      });
-      const chat = client.session({ id: 'chat 1' });
-      for (let turn = 0; turn < 20; turn++) {
-        if (holder === 0 && turn % 5 === 1) restarts = restarts.then(restart);
-        await chat[turn % 2 === 0 ? 'ask' : 'add'](`${holder}.${turn}`, { timeoutMs: 100_000 });
-      }
-      await client.close();
-    };
-    await Promise.all([0, 1, 2, 3].map(talk));
-    await restarts;
-    const texts = await chats.session({ id: 'chat 1' }).history();
-    expect([texts.length, new Set(texts).size, keys.size, new Set(keys.values()).size]).toEqual([
-      80, 80, 80, 80,
-    ]);
-  });
 
 test.skipIf(lacks(missingPostgres()))('the sweep of a key rotation reaches every idle session', async () => {
   const { db, store } = await postgresStore();

@@ -1,4 +1,4 @@
-import { chmodSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { outputOf, runProcess } from '@rserpool/runtime/child-process';
@@ -44,6 +44,22 @@ export class Postgres {
     return postgres;
   }
 
+  /** Starts a replica that has this server's present data, and receives no further changes. */
+  async startStaleReplica(): Promise<Postgres> {
+    const [port = 0] = await freePorts(1);
+    const replica = new Postgres(port);
+    const options = [
+      '--no-sync',
+      '--checkpoint=fast',
+      `--dbname=${this.url}`,
+      `--pgdata=${replica.#dataFolder}`,
+    ];
+    await outputOf('setpriv', [...argumentsFor('pg_basebackup'), ...options]);
+    writeFileSync(join(replica.#dataFolder, 'standby.signal'), '');
+    await replica.boot();
+    return replica;
+  }
+
   /** Runs SQL with psql. @returns a line for each row, with `|` between its columns */
   async query(sql: string): Promise<string[]> {
     const options = ['--no-psqlrc', '--quiet', '--tuples-only', '--no-align', '--set=ON_ERROR_STOP=1'];
@@ -62,7 +78,7 @@ export class Postgres {
     ];
     const command = ['setpriv', ...argumentsFor('postgres'), '-D', this.#dataFolder, ...settings];
     this.#server = new Subprocess(command, { name: 'PostgreSQL', cwd: this.#folder, keptLines: 100 });
-    await this.#server.stderr.take((line) => line.includes('ready to accept connections'));
+    await this.#server.stderr.take((line) => line.includes('ready to accept'));
   }
 
   /** Sends SIGKILL to all processes of the server. Committed transactions survive that. */

@@ -117,7 +117,7 @@ export async function approveThroughOutages(site: Site): Promise<void> {
   await close(returned);
   assertRefunds(1);
   assert.equal(shop.count('refund'), 3);
-  const [stored = ''] = await postgres.query("SELECT value FROM chat_sessions WHERE name = 'chats/ada'");
+  const [stored = ''] = await postgres.query("SELECT value FROM sessions WHERE name = 'chats/ada'");
   assert.match(stored, /^\{"version"/);
   assert.doesNotMatch(stored, /whatever is killed|R-101/);
 }
