@@ -57,7 +57,7 @@ export class JobCall {
       this.#onError(error);
     }
     this.#isOver = true;
-    if (this.#hasStopped) await this.#checkStop();
+    if (this.#hasStopped && job.isStream) await this.#checkStop();
     return error;
   }
 

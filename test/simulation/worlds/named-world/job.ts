@@ -5,7 +5,7 @@ export type ClientKind = 'node' | 'page';
 export interface JobOrder {
   /** `order` and `chat` have steps. `chat` and `count` are streams. `claim` declines in half of all states. */
   readonly method: 'add' | 'claim' | 'count' | 'order' | 'chat' | 'forget';
-  /** The two kinds have separate keys, so a job stays with one. */
+  /** The two kinds get different idempotency keys, so a job stays with one. */
   readonly kind: ClientKind;
   readonly hasKey: boolean;
   readonly program: Program;

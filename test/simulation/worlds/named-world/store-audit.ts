@@ -65,13 +65,11 @@ export class StoreAudit {
     const added = after.lines.slice(before.lines.length).filter((line) => !line.includes('='));
     for (const line of added) {
       const job = books.jobIn(line);
-      if (job.order.hasKey && before.lines.includes(line))
+      if (job.order.hasKey && job.commits.length > 0)
         books.violation('keys-count-once', job, 'it counts again');
       const openJob = this.#openJobOf(before);
       if (openJob !== undefined && openJob !== job)
         books.violation('unfinished-calls-keep-the-state', job, `it overtakes job ${openJob.id}`);
-      if (openJob === job && before.open?.isStopped === true && !job.isStream)
-        books.violation('stopped-calls-stay-stopped', job, 'it has changed the state');
       this.#onCommit(job, after);
     }
   }
@@ -97,6 +95,7 @@ export class StoreAudit {
     const continues = open !== undefined && before.open?.journal[0] === open.journal[0];
     if (earlierJob !== undefined && !continues) earlierJob.haltedAtMs ??= books.nowMs;
     if (job === undefined || open === undefined) return;
+    if (open.isStopped && !job.isStream) books.violation('only-streams-stop', job, 'it is stored as stopped');
     if (!continues) {
       job.journals++;
       this.checkCounts(job);

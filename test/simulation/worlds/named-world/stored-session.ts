@@ -54,7 +54,7 @@ export function assemble(
   const older = (open.parts ?? []).flatMap(([writer, count]) =>
     Array.from({ length: count }, (_, index) => `#journal/${writer}/${index}`),
   );
-  const segments = older.flatMap((part) => entries.get(part)?.value.split('.') ?? []);
+  const segments = older.flatMap((part) => (JSON.parse(entries.get(part)?.value ?? '{}') as { journal?: string[] }).journal ?? []);
   const isCallGone =
     callEntry !== '' && call === session && entries.get(callEntry)?.value !== '{"version":2}';
   return {
