@@ -1,5 +1,5 @@
 import type { Books } from './books.ts';
-import { assemble, hasData, isPart } from './stored-session.ts';
+import { assemble, isGone, isPart } from './stored-session.ts';
 import type { Entries } from './stored-session.ts';
 
 /** A death or a failed operation that is this close to a cleanup can have prevented it. Operations are up to 12 s late. */
@@ -29,12 +29,13 @@ export class Leftovers {
   watch(process: string, name: string, change: () => void): void {
     const duty = { process, atMs: this.#books.nowMs };
     change();
-    if (isPart(name) && hasData(this.#entries, name)) this.#duties.set(name, duty);
+    if (isPart(name) && !isGone(this.#entries, name)) this.#duties.set(name, duty);
     const session = isPart(name)
       ? this.#needs.entries().find(([, parts]) => parts.includes(name))?.[0]
       : name;
     if (session === undefined || session.startsWith('#')) return;
-    const { parts, missing } = assemble(this.#entries, session);
+    const { parts } = assemble(this.#entries, session);
+    const missing = parts.find((part) => isGone(this.#entries, part));
     if (missing !== undefined)
       this.#books.violation('open-calls-keep-their-parts', undefined, `${session} has lost ${missing}`);
     for (const part of this.#needs.get(session) ?? [])
@@ -47,7 +48,7 @@ export class Leftovers {
   check(): void {
     const needed = [...this.#needs.values()].flat();
     for (const [name, { process, atMs }] of this.#duties) {
-      if (!hasData(this.#entries, name) || needed.includes(name)) continue;
+      if (isGone(this.#entries, name) || needed.includes(name)) continue;
       this.#books.count('leftovers');
       if (this.#mishapsAtMs.get(process)?.some((mishapMs) => Math.abs(mishapMs - atMs) < excuseMs) !== true)
         this.#books.violation(

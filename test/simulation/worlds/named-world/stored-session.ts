@@ -2,6 +2,7 @@
 import { nodeCookieCrypto } from '@rserpool/pool';
 
 const tagBytes = 16;
+const removedValue = '{"version":2,"isRemoved":true}';
 
 export type Entries = ReadonlyMap<string, { readonly value: string }>;
 
@@ -34,33 +35,26 @@ export function isPart(name: string): boolean {
   return name.startsWith('#call/') || name.startsWith('#journal/');
 }
 
-/** Whether the entry has anything that is as long as sealed data. */
-export function hasData(entries: Entries, name: string): boolean {
-  return /[\w+/]{22}/.test(entries.get(name)?.value ?? '');
+/** A store without `delete` keeps an empty entry in its place. */
+export function isGone(entries: Entries, name: string): boolean {
+  return (entries.get(name)?.value ?? removedValue) === removedValue;
 }
 
-/** @returns the session with its whole open call, the names of the parts that this takes, and one of them that is gone */
-export function assemble(
-  entries: Entries,
-  name: string,
-): { entry: Entry; parts: string[]; missing: string | undefined } {
-  const session = JSON.parse(entries.get(name)?.value ?? '') as Entry;
-  const { callEntry = '' } = session;
-  const call = hasData(entries, callEntry)
-    ? (JSON.parse(entries.get(callEntry)?.value ?? '') as Entry)
-    : session;
-  const { open, next } = call;
-  if (open === undefined) return { entry: session, parts: [], missing: undefined };
+/** @returns the session with its whole open call, and the names of the parts that this takes */
+export function assemble(entries: Entries, name: string): { entry: Entry; parts: string[] } {
+  const read = (each: string): unknown => JSON.parse(entries.get(each)?.value ?? '{}');
+  const session = read(name) as Entry;
+  const { callEntry } = session;
+  const call = read(callEntry ?? name) as Partial<Entry>;
+  const { open, next } = call.open === undefined ? session : call;
+  if (open === undefined) return { entry: session, parts: [] };
   const older = (open.parts ?? []).flatMap(([writer, count]) =>
     Array.from({ length: count }, (_, index) => `#journal/${writer}/${index}`),
   );
-  const segments = older.flatMap((part) => (JSON.parse(entries.get(part)?.value ?? '{}') as { journal?: string[] }).journal ?? []);
-  const isCallGone =
-    callEntry !== '' && call === session && entries.get(callEntry)?.value !== '{"version":2}';
+  const segments = older.flatMap((part) => (read(part) as { journal?: string[] }).journal ?? []);
   return {
     entry: { ...session, next, open: { ...open, journal: [...segments, ...open.journal] } },
-    parts: callEntry === '' ? older : [callEntry, ...older],
-    missing: isCallGone ? callEntry : older.find((part) => !hasData(entries, part)),
+    parts: callEntry === undefined ? older : [callEntry, ...older],
   };
 }
 
