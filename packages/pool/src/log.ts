@@ -23,7 +23,11 @@ export type Log = (level: LogLevel, event: string, fields?: Readonly<Record<stri
 export const silent: Log = () => undefined;
 
 /** The events from which operators reconcile calls with steps. The console prints every one of them. @internal */
-export const callAuditEvents = { unfinished: 'call unfinished', recovered: 'call recovered' } as const;
+export const callAuditEvents = {
+  unfinished: 'call unfinished',
+  recovered: 'call recovered',
+  abandoned: 'call abandoned',
+} as const;
 
 const windowMs = 10_000;
 /** Different lines of one event on the console in ten seconds; strangers must not fill it. It applies without the option `log`. */
@@ -34,7 +38,7 @@ let windowStartMs = 0;
 /** The default log: prints warnings and errors to the console, each at most once in ten seconds. */
 export const consoleLog: Log = (level, event, fields = {}) => {
   if (level !== 'warn' && level !== 'error') return;
-  const isAudit = event === callAuditEvents.unfinished || event === callAuditEvents.recovered;
+  const isAudit = Object.values<string>(callAuditEvents).includes(event);
   if (isAudit || admit(event, String(fields['text'])))
     printToConsole(level, `rserpool: ${logLine(event, fields)}`);
 };

@@ -1,3 +1,4 @@
+export { stepFields } from './audit-log.ts';
 export { callFailures, diverged, failureOf } from './call-failures.ts';
 export type { CallFailure } from './call-failures.ts';
 export { callMessage, maxJournalBytes, readReply, renewalOf } from './call-messages.ts';
@@ -31,8 +32,9 @@ export type { HolderParts, StoredValue, StorePort, StoreResult } from './named/h
 export { NamedCall } from './named/named-call.ts';
 export type { CallTry, MissedCalls } from './named/call-try.ts';
 export { abandonMethod, isHolderMethod, sessionIdMeta, unfinishedMethod } from './named/named-protocol.ts';
+export type { StartedStep } from './named/named-protocol.ts';
 export { closeCalls, NamedSession } from './named/named-session.ts';
-export { callCountOf } from './named/session-entry.ts';
+export { callCountOf, maxConfirmationMs } from './named/session-entry.ts';
 export type { CallCount } from './named/session-entry.ts';
 export type { FoundCall, UpkeepCall } from './named/upkeep-call.ts';
 export { CallScheduler, callLimitDefaults } from './server/call-scheduler.ts';
@@ -51,5 +53,13 @@ export type { CallMeter, CallServerOptions, JournalCiphers } from './server/serv
 export type { StateSealing } from './server/state-cookies.ts';
 export { isStopFailure, needsDeparture } from './stopping.ts';
 export { maxDepth as maxValueDepth } from './value-writer.ts';
-export { decodeText, encodeValue, maxValueBytes, sortedForm, textOfValue, withinLimit } from './values.ts';
+export {
+  decodeText,
+  encodeValue,
+  exactTextOf,
+  maxValueBytes,
+  sortedForm,
+  textOfValue,
+  withinLimit,
+} from './values.ts';
 export type { EncodedValue } from './values.ts';

@@ -72,6 +72,11 @@ export function textOfValue(value: unknown, name: string): string {
   return encodeText(new ValueWriter(name, false), '', value);
 }
 
+/** As {@link textOfValue}, but it also rejects what the copy would lack: getters and hidden properties. */
+export function exactTextOf(value: unknown): string {
+  return encodeText(new ValueWriter('value', true), '', value);
+}
+
 /** @throws Error for a text that is no value */
 export function decodeText(text: string): unknown {
   const json = jsonPart(text);

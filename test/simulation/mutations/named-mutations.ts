@@ -139,8 +139,8 @@ export const namedMutations: readonly Mutation[] = [
     name: 'stranger-hears-of-open-call',
     broken: 'abandoning answers a stranger differently if the session has an open call',
     file: 'named/upkeep-call.ts',
-    from: 'return this.#authorise(open, () => this.#abandon());',
-    to: 'return this.end({ result: undefined });',
+    from: 'if (call === undefined)\n      return this.#inspect(open,',
+    to: 'if (call === undefined) return this.end({ result: undefined });\n    if (call === undefined)\n      return this.#inspect(open,',
   },
   {
     name: 'input-is-stored-unsealed',

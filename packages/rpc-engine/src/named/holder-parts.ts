@@ -32,6 +32,8 @@ export interface HolderParts {
   readonly store: StorePort;
   /** The pool's name, which is part of each entry's name. */
   readonly pool: string;
+  /** The methods whose calls a page may see, and may abandon. Without it, a page may do neither. */
+  readonly pageMethods?: { readonly listed: ReadonlySet<string>; readonly abandonable: ReadonlySet<string> };
   /** Milliseconds since 1970. */
   readonly wallClockMs: () => number;
   /** The calls that have not ended. They add and remove themselves, so that their holder can close them. */

@@ -48,3 +48,16 @@ export interface OpenedCall {
   readonly method: string;
   readonly input: unknown;
 }
+
+/** A step that may have run, and its idempotency key. */
+export interface StartedStep {
+  readonly name: string;
+  readonly key: string;
+}
+
+/** The result of a check that has brought the unfinished call's journal. */
+export interface OpenedJournal {
+  /** The call's idempotency key. */
+  readonly key: string;
+  readonly steps: readonly StartedStep[];
+}

@@ -6,6 +6,8 @@ import type { StepStatus } from '../call-messages.ts';
 const entryVersion = 1;
 /** A holder that has not written for this long counts as dead. That only decides who waits: compare-and-set decides who counts. */
 export const leaseMs = 5_000;
+/** How long after a server has asked for a write the lease is surely live, by any holder's clock. Those may differ by a second. */
+export const maxConfirmationMs = leaseMs - 1_000;
 /** How many ended calls an entry remembers. */
 export const maxEndedCalls = 64;
 /** Answers are kept for retries only: the newest ones up to this length in all, and for this time. */
@@ -50,6 +52,8 @@ export interface EndedCall {
   readonly outcome: 'returned' | 'threw' | 'stopped' | 'dropped' | 'withdrawn' | 'unchanged';
   /** With `unchanged`: how many tries are over. */
   readonly tries?: number | undefined;
+  /** With `dropped`: the end of its lease. Until then, a step that was confirmed earlier may start. */
+  readonly untilMs?: number | undefined;
   /** Of a stream. */
   readonly items?: number | undefined;
   /** Sealed, in base64. */
@@ -121,7 +125,8 @@ export function withTurn(entry: SessionEntry, holder: string, nowMs: number): Se
 /** Removes the open call, if there is one, and keeps its caller from continuing it. */
 export function withOpenDropped(entry: SessionEntry, holder: string, atMs: number): SessionEntry {
   if (entry.open === undefined) return entry;
-  return withEnded({ ...entry, open: undefined }, { id: entry.open.id, holder, atMs, outcome: 'dropped' });
+  const { id, untilMs } = entry.open;
+  return withEnded({ ...entry, open: undefined }, { id, holder, atMs, outcome: 'dropped', untilMs });
 }
 
 /** The ids of ended calls stay, or a late retry of one would bring the session back. */

@@ -129,13 +129,13 @@ export abstract class StoreCall implements AccessOwner, CallHandle {
    * @param onRefused is called instead, if a server has answered with an error
    */
   protected ask(
-    question: Pick<CallOrder, 'method' | 'input' | 'named'>,
+    question: Pick<CallOrder, 'method' | 'input' | 'named' | 'page'>,
     onAnswer: (answer: { result: unknown; verdict: Verdict; cookie: Uint8Array | undefined }) => void,
     onRefused?: () => void,
   ): void {
     const { meta, deadlineMs = Infinity, isDeadlineExplicit = false, maxDeliveryAttempts } = this.order;
     const limits = { deadlineMs: isDeadlineExplicit ? deadlineMs : Infinity, isDeadlineExplicit };
-    const session = (this.#asking = this.openSession());
+    const session = (this.#asking = this.openSession(question.page?.journal));
     let verdict: Verdict | undefined;
     const onEnd = (outcome: CallOutcome): void => {
       if (this.#asking !== session) return;

@@ -1,12 +1,15 @@
+import type { Timer } from '@rserpool/pool-engine';
+import { abandonment, stepFields } from '../audit-log.ts';
 import { callFailures } from '../call-failures.ts';
+import type { CallFailure } from '../call-failures.ts';
 import { sealMethod } from '../call-messages.ts';
-import type { CallOrder } from '../client/call-order.ts';
+import type { CallOrder, CallOutcome } from '../client/call-order.ts';
 import { fromBase64, toBase64 } from '../value-notes.ts';
 import { decodeText, encodeValue } from '../values.ts';
 import { abandonMethod, unfinishedMethod } from './named-protocol.ts';
-import type { OpenedCall } from './named-protocol.ts';
+import type { NamedHead, OpenedCall, OpenedJournal, StartedStep } from './named-protocol.ts';
 import { isLive, withOpenDropped } from './session-entry.ts';
-import type { OpenCall, SessionEntry } from './session-entry.ts';
+import type { OpenCall } from './session-entry.ts';
 import { StoreCall } from './store-call.ts';
 
 const pollMs = 100;
@@ -17,20 +20,29 @@ export interface FoundCall extends OpenedCall {
   readonly ageMs: number;
   readonly isRunning: boolean;
   readonly isStopped: boolean;
+  /** The hooks let the caller call its method. Otherwise the input and the steps are hidden. */
+  readonly isPermitted: boolean;
+  /** Never for a page. */
+  readonly steps: readonly StartedStep[] | undefined;
 }
+
+/** What the servers have told of the open call. */
+type Inspection = OpenedCall & Partial<OpenedJournal> & Pick<FoundCall, 'isPermitted'>;
 
 /**
  * An operation that runs no method of the class: `$unfinished`, `$abandon`, or a new seal.
  *
  * The first two pass the hooks under their own name, so that a stranger gets the same answer whatever the entry has. They then pass them under
  * the name of the open call's method, so that a hook which reserves that method also protects its calls. A caller without that permission
- * can neither abandon the call nor see its input.
+ * can neither abandon the call nor see its input. For a page, a call of a method that its handler does not list does not exist.
  */
 export class UpkeepCall extends StoreCall {
   /** Which call to abandon. Without an id in the input, it is the one that the first read finds. */
   #target: string | undefined;
-  /** The open call that the caller is known to have permission for. */
-  #permitted: string | undefined;
+  /** Defined once the caller is known to have permission to abandon that call. */
+  #permitted: Inspection | undefined;
+  /** Defined while it waits for the lease of an abandoned call to end. */
+  #leaseTimer: Timer | undefined;
 
   blocks(): boolean {
     return false;
@@ -50,14 +62,25 @@ export class UpkeepCall extends StoreCall {
     else this.#reseal();
   }
 
+  protected override get mayBeDone(): boolean {
+    return super.mayBeDone || this.#leaseTimer !== undefined;
+  }
+
+  protected override end(outcome: CallOutcome): void {
+    this.#leaseTimer?.cancel();
+    super.end(outcome);
+  }
+
   #find(): void {
     const { open } = this.access.entry;
-    this.#authorise(open, (call) => {
+    this.#inspect(open, (call) => {
       if (open === undefined || call === undefined) return this.end({ result: undefined });
       const { id, startedAtMs, isStopped } = open;
+      const { method, input, isPermitted, steps } = call;
       const ageMs = Math.max(0, this.nowMs - startedAtMs);
       const isRunning = isLive(open, this.nowMs) && !isStopped;
-      this.end({ result: { ...call, id, ageMs, isRunning, isStopped } satisfies FoundCall });
+      const found: FoundCall = { method, input, id, ageMs, isRunning, isStopped, isPermitted, steps };
+      this.end({ result: found });
     });
   }
 
@@ -66,20 +89,47 @@ export class UpkeepCall extends StoreCall {
     const { open: found, state } = this.access.entry;
     this.#target ??= typeof input === 'string' ? String(decodeText(input)) : found?.id;
     const open = found?.id === this.#target ? found : undefined;
-    if (open === undefined) return this.#authorise(undefined, () => this.end({ result: undefined }));
-    if (this.#permitted !== open.id) {
-      this.#permitted = open.id;
-      return this.#authorise(open, () => this.#abandon());
-    }
+    const call = this.#permitted;
+    if (open === undefined) return this.#inspect(undefined, () => this.#endAfterLease());
+    if (call === undefined)
+      return this.#inspect(open, (permitted) => {
+        this.#permitted = permitted;
+        if (permitted === undefined) this.end({ result: undefined });
+        else this.#abandon();
+      });
     if (this.#mustWaitFor(open)) return this.readAgain(pollMs);
     this.#seal(encodeValue({ abandon: true }), (sealed) =>
-      // The next write of a holder that still runs the call is refused, so it starts no further step.
-      this.#write((entry) =>
-        entry.open?.id === open.id && entry.state === state && !this.#mustWaitFor(entry.open)
-          ? withOpenDropped({ ...entry, state: sealed }, this.holder, this.nowMs)
-          : undefined,
+      // The next write of a holder that still runs the call is refused, so it confirms no further attempt of a step.
+      this.access.update(
+        (entry) =>
+          entry.open?.id === open.id && entry.state === state && !this.#mustWaitFor(entry.open)
+            ? withOpenDropped({ ...entry, state: sealed }, this.holder, this.nowMs)
+            : undefined,
+        () => this.#afterDrop(call),
       ),
     );
+  }
+
+  /** The entry tells whether the write has taken effect, even if another write has followed it. */
+  #afterDrop({ method, key, steps }: Inspection): void {
+    if (!this.access.entry.ended.some(({ holder }) => holder === this.holder)) return this.decide();
+    const fields = { pool: this.home.parts.pool, session: this.home.id, method, key };
+    this.host.log('warn', abandonment.event, {
+      text: abandonment.text,
+      ...fields,
+      ...(steps && stepFields(steps)),
+    });
+    this.#endAfterLease();
+  }
+
+  /** A confirmation may be on its way to a server, which accepts it only during the lease. Another caller may have dropped the call. */
+  #endAfterLease(): void {
+    const { nowMs } = this;
+    const leases = this.access.entry.ended.map(({ holder, untilMs = 0 }) => ({ holder, untilMs }));
+    const leftMs = leases.filter((lease) => isLive(lease, nowMs)).map(({ untilMs }) => untilMs - nowMs);
+    const end = (): void => this.end({ result: undefined });
+    if (leftMs.length === 0) end();
+    else this.#leaseTimer = this.host.setTimer(Math.max(...leftMs), end);
   }
 
   /** Cleanup and a group of steps run to their end. */
@@ -91,13 +141,12 @@ export class UpkeepCall extends StoreCall {
     const { state } = this.access.entry;
     if (state === null) return this.end({ result: false });
     this.#seal(undefined, (sealed, isOutdated) => {
-      if (!isOutdated) this.end({ result: false });
-      else this.#write((entry) => (entry.state === state ? { ...entry, state: sealed } : undefined), true);
+      if (!isOutdated) return this.end({ result: false });
+      this.access.update(
+        (entry) => (entry.state === state ? { ...entry, state: sealed } : undefined),
+        (isWritten) => (isWritten ? this.end({ result: true }) : this.decide()),
+      );
     });
-  }
-
-  #write(change: (entry: SessionEntry) => SessionEntry | undefined, result?: unknown): void {
-    this.access.update(change, (isWritten) => (isWritten ? this.end({ result }) : this.decide()));
   }
 
   #seal(input: CallOrder['input'], onSealed: (state: string, isOutdated: boolean) => void): void {
@@ -107,19 +156,50 @@ export class UpkeepCall extends StoreCall {
     });
   }
 
-  #authorise(open: OpenCall | undefined, onPermitted: (call: OpenedCall | undefined) => void): void {
+  /** @param onFound gets undefined if there is no call that the caller may know of */
+  #inspect(open: OpenCall | undefined, onFound: (call: Inspection | undefined) => void): void {
     const { method, page } = this.order;
-    const named = { call: this.holder, checks: true, isOfPage: page && true };
-    const [first] = method === unfinishedMethod ? (open?.journal ?? []) : [];
-    this.ask({ method, input: first === undefined ? first : fromBase64(first), named }, ({ result }) => {
+    const { listed, abandonable } = this.home.parts.pageMethods ?? {};
+    const journal = open?.journal.map(fromBase64);
+    const input = method === unfinishedMethod ? journal?.[0] : undefined;
+    this.ask({ method, input, named: this.#checkHead }, ({ result }) => {
       const call = open && (result as OpenedCall | undefined);
-      if (call === undefined) return onPermitted(undefined);
-      const hideInput = (): void => onPermitted({ method: call.method, input: undefined });
-      this.ask(
-        { method: call.method, named },
-        () => onPermitted(call),
-        method === unfinishedMethod ? hideInput : undefined,
-      );
+      if (call === undefined || (page !== undefined && listed?.has(call.method) !== true)) onFound(undefined);
+      else if (page === undefined) this.#askPermission(call, journal, onFound);
+      else if (method === unfinishedMethod) this.#askPermission(call, undefined, onFound);
+      else if (abandonable?.has(call.method) === true) this.#askPermission(call, journal, onFound);
+      else this.fail(notAbandonable(call.method));
     });
   }
+
+  /** @param journal the server also reads its steps. One of 1.0.0 rejects it, as any does if it is damaged, and is asked again without it. */
+  #askPermission(
+    call: OpenedCall,
+    journal: Uint8Array[] | undefined,
+    onFound: (call: Inspection) => void,
+  ): void {
+    const { method } = call;
+    const position = { attempts: 0, items: 0 };
+    const page =
+      journal && ({ routing: 'returning', position, journal, hasLeft: false, ownerKey: undefined } as const);
+    const hideInput = (): void => onFound({ method, input: undefined, isPermitted: false });
+    const onRefused = this.order.method === unfinishedMethod ? hideInput : undefined;
+    this.ask(
+      { method, named: this.#checkHead, page },
+      ({ result }) => onFound({ ...call, ...(result as OpenedJournal | undefined), isPermitted: true }),
+      journal === undefined ? onRefused : () => this.#askPermission(call, undefined, onFound),
+    );
+  }
+
+  get #checkHead(): NamedHead {
+    return { call: this.holder, checks: true, isOfPage: this.order.page && true };
+  }
+}
+
+function notAbandonable(method: string): CallFailure {
+  return {
+    code: 'access-denied',
+    isReply: true, // a relay hides the text of other failures from pages
+    message: `abandon: a page may not abandon a call of '${method}'. Resume the call, abandon it in server code, or list the method in the handler's option 'abandonable'.`,
+  };
 }

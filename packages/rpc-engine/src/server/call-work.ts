@@ -20,7 +20,7 @@ import { rememberKey, repeatOf } from './repeated-key.ts';
 import type { LastAnswer, Repeat } from './repeated-key.ts';
 import { readResume } from './resume.ts';
 import type { Resume } from './resume.ts';
-import { isOverflow, reportAbandoned, reportOverflow } from './state-overflow.ts';
+import { isOverflow, reportOverflow } from './state-overflow.ts';
 import type { Delivered } from './stream-position.ts';
 import { WorkingState } from './working-state.ts';
 import { unserialisable } from './application-exceptions.ts';
@@ -45,8 +45,6 @@ export class CallWork {
   /** Defined once the call has steps. */
   #journal: Journal | undefined;
   #hasCommittedChange = false;
-  /** Its commit has abandoned a call that had overflowed, so the client must drop that call's journal. */
-  #hasAbandonedOther = false;
   /** Defined once it has been refused for its key. */
   #repeat: Repeat | undefined;
   /** The history says that its reader has left. */
@@ -70,8 +68,15 @@ export class CallWork {
     this.#taken = call.head.taken;
     const [{ head }, state] = [call, session.named];
     if (state === undefined || head.named === undefined) return;
-    const { ciphers } = link.options;
-    this.access = new NamedAccess({ head, named: head.named, state, identity: this.identity, ciphers });
+    const { ciphers, service } = link.options;
+    this.access = new NamedAccess({
+      head,
+      named: head.named,
+      state,
+      identity: this.identity,
+      ciphers,
+      service,
+    });
   }
 
   get identity(): CallIdentity {
@@ -152,7 +157,7 @@ export class CallWork {
 
   /** @returns why the call must have no effect. One that continues a journal has passed this before its first step. */
   checkKey(): CallFailure | undefined {
-    const inPlace = this.access?.admit();
+    const inPlace = this.access?.admit(this.#journal);
     if (inPlace !== undefined) return (this.#repeat = inPlace).failure;
     const finished = this.#session.kept?.openCalls.finished;
     if (finished === undefined || this.#journal !== undefined) return undefined;
@@ -229,9 +234,7 @@ export class CallWork {
   /** Sends what has to come before the last answer. @returns what that has to say */
   finish(last: LastAnswer): AnswerDetails | undefined {
     if (last.type === 'result') this.#tellStream(false);
-    if (this.#journal !== undefined) return this.#finishSteps(this.#journal, last);
-    const details = this.#finishWithoutSteps(last);
-    return this.#hasAbandonedOther ? { ...details, finished: true } : details;
+    return this.#journal ? this.#finishSteps(this.#journal, last) : this.#finishWithoutSteps(last);
   }
 
   #finishWithoutSteps(last: LastAnswer): AnswerDetails | undefined {
@@ -364,10 +367,6 @@ export class CallWork {
           ? this.#state?.commit(isLast)
           : kept?.unlocked(() => this.#state?.commit(false));
       this.#hasCommittedChange = kept?.number !== before;
-      if (unfinished !== undefined && kept?.openCalls.unfinished === undefined) {
-        this.#hasAbandonedOther = true;
-        reportAbandoned(this.#link.options.host, unfinished);
-      }
       return failure && { ...this.#onCommitFailed(failure), done: 'yes' };
     } catch (thrown) {
       return unserialisable(this.#link.options, thrown);

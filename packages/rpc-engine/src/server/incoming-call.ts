@@ -113,6 +113,10 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     return this.isNamed && this.head.named?.checks === true;
   }
 
+  get isFinishing(): boolean {
+    return this.isNamed && this.head.named?.finishes === true;
+  }
+
   get upload(): string | undefined {
     return this.head.upload;
   }

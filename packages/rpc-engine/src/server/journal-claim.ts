@@ -13,7 +13,6 @@ import type { JournalOrigin } from './journal.ts';
 import { blockedBy } from './open-calls.ts';
 import type { UnfinishedCall } from './open-calls.ts';
 import { randomName } from './session-history.ts';
-import { reportAbandoned } from './state-overflow.ts';
 
 /** An input of this size still fits into a message beside the largest state. */
 const maxKeptInputBytes = 1_500;
@@ -32,6 +31,9 @@ export function claimHeldJournal(claimant: Claimant): Journal | CallFailure | un
   const { call, identity, session } = claimant;
   if (session.kept === undefined) return journalOf(claimant, originOf(call.head));
   const { unfinished } = session.kept.openCalls;
+  // A check only reads the journal.
+  if (session.named !== undefined && call.head.named?.checks === true && unfinished?.method === call.method)
+    return journalOf(claimant, 'retry', unfinished.secret);
   if (!isUnfinishedCall(unfinished, call.method, identity) || session.runsSteps)
     return session.named && otherCall(call.method);
   identity.adopt(unfinished.key);
@@ -59,7 +61,7 @@ export function claimNewJournal(claimant: Claimant): Journal | CallFailure {
   const { call, identity, link, session } = claimant;
   const { kept } = session;
   const earlier = kept?.openCalls.unfinished;
-  if (earlier !== undefined && earlier.overflow !== 'shortened') return blockedBy(earlier);
+  if (earlier !== undefined) return blockedBy(earlier);
   const preface = session.named && prefaceOf(identity.input);
   if (preface !== undefined && encodeUtf8(preface).length > maxPrefaceBytes) {
     const message = `${call.method}: a named session stores the input of a call with steps, so that may take ${maxPrefaceBytes} bytes of JSON at most. Pass an id instead of the data.`;
@@ -68,7 +70,6 @@ export function claimNewJournal(claimant: Claimant): Journal | CallFailure {
   const secret = randomName(link.options.host) + randomName(link.options.host);
   const journal = journalOf(claimant, 'new', kept && secret);
   if (!(journal instanceof Journal)) return journal;
-  if (earlier !== undefined) reportAbandoned(link.options.host, earlier);
   const { input, inputDigest, nameDigest, keyEntry } = identity;
   const isShort =
     typeof input === 'string' &&

@@ -212,12 +212,9 @@ export class KeptState {
     if (changed.length === 0) return undefined;
     const { unfinished } = this.#openCalls;
     const makesRoom = unfinished?.overflow !== undefined && isShortening(this.#fields, fields);
-    if (unfinished !== undefined && unfinished.overflow !== 'shortened' && !makesRoom)
-      return blockedBy(unfinished);
+    if (unfinished !== undefined && !makesRoom) return blockedBy(unfinished);
     const failure = this.#checkSize(fields);
     if (failure !== undefined) return failure;
-    if (unfinished !== undefined)
-      this.setOpenCalls({ unfinished: makesRoom ? { ...unfinished, overflow: 'shortened' } : undefined });
     for (const name of changed) this.#changed.add(name);
     // Streams still refer to the old texts, so an equal copy would double the memory.
     for (const [name, text] of this.#fields)

@@ -3,16 +3,17 @@ import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import type { CallHead } from '../call-messages.ts';
 import { isHolderMethod, maxStoredAnswerBytes } from '../named/named-protocol.ts';
-import type { NamedHead, OpenedAnswer, OpenedCall, Verdict } from '../named/named-protocol.ts';
+import type { NamedHead, OpenedAnswer, OpenedCall, OpenedJournal, Verdict } from '../named/named-protocol.ts';
 import { decodeText, encodeValue } from '../values.ts';
 import type { CallIdentity } from './call-identity.ts';
 import { encodeFailure } from './encode-reply.ts';
-import type { JournalCipher } from './journal.ts';
+import type { Journal, JournalCipher } from './journal.ts';
 import { isUnfinishedCall } from './journal-claim.ts';
 import { blockedBy } from './open-calls.ts';
 import type { NamedState } from './opened-state.ts';
 import { textOfAnswer } from './repeated-key.ts';
 import type { LastAnswer, Repeat } from './repeated-key.ts';
+import type { CallService } from './served-call.ts';
 import type { JournalCiphers } from './server-options.ts';
 
 export interface AccessParts {
@@ -21,6 +22,7 @@ export interface AccessParts {
   readonly state: NamedState;
   readonly identity: CallIdentity;
   readonly ciphers: JournalCiphers | undefined;
+  readonly service: CallService;
 }
 
 /**
@@ -47,7 +49,7 @@ export class NamedAccess {
   }
 
   /** The call has passed the hooks and `owner`. @returns its answer, if the method must not run */
-  admit(): Repeat | undefined {
+  admit(journal?: Journal): Repeat | undefined {
     const { head, named, state, identity } = this.#parts;
     const { unfinished } = state.kept.openCalls;
     // Later on, the unfinished call may be this very one.
@@ -55,7 +57,9 @@ export class NamedAccess {
     this.#admittedAt ??= state.kept.number;
     if (named.checks === true) {
       const isBuiltIn = isHolderMethod(head.method);
-      const value = encodeValue(isBuiltIn ? this.#openCall() : this.#openAnswer());
+      const value = encodeValue(
+        isBuiltIn ? this.#openCall() : (this.#openJournal(journal) ?? this.#openAnswer()),
+      );
       return { failure: isBuiltIn ? undefined : notRun(head.method), answer: { type: 'result', value } };
     }
     // Its holder has to take the lease first, and then sends the journal.
@@ -107,6 +111,13 @@ export class NamedAccess {
     if (unfinished === undefined) return undefined;
     const [text] = this.#openInput(ciphers?.ofSecret(unfinished.secret));
     return { method: unfinished.method, input: text ? decodeText(text) : undefined };
+  }
+
+  #openJournal(journal: Journal | undefined): OpenedJournal | undefined {
+    const { state, service } = this.#parts;
+    const key = state.kept.openCalls.unfinished?.key;
+    if (journal === undefined || key === undefined) return undefined;
+    return { key, steps: service.stepsOf?.(journal, key) ?? [] };
   }
 
   /** @returns the first two lines of the sealed input */

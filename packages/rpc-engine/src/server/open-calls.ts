@@ -20,10 +20,7 @@ export interface UnfinishedCall {
   readonly secret: string;
   /**
    * Defined if its handler has returned, and the state would have been too large. All its steps are recorded, and a replay on the same
-   * state could only fail again.
-   *
-   * - `blocking`: only a change that shortens the state is accepted.
-   * - `shortened`: the call can be repeated on the shorter state. A further shortening keeps it; any other change or call with steps abandons it.
+   * state could only fail again, so changes that shorten the state are accepted. A stored state may have `shortened`, which means the same.
    */
   readonly overflow?: 'blocking' | 'shortened' | undefined;
 }
@@ -39,7 +36,7 @@ export interface OpenCalls {
 export function blockedBy({ method, input, overflow }: UnfinishedCall): CallFailure {
   const data = { method, ...(input !== undefined && { input: decodeText(input) }) };
   if (overflow !== undefined) {
-    const message = `the session's call of '${method}' has run its steps, but its changes do not fit into the state. Shorten the state with a method that has no steps, or abandon that call with 'save({ abandon: true })', or in a named session with 'abandon(session)'.`;
+    const message = `the session's call of '${method}' has run its steps, but its changes did not fit into the state. Shorten the state with a method that has no steps, and then repeat that call. Or abandon it with 'save({ abandon: true })', or in a named session with 'abandon(session)'.`;
     return { code: callFailures.stateTooLarge, message, data };
   }
   return {

@@ -1,4 +1,5 @@
 import type { Host } from '@rserpool/pool-engine';
+import { abandonment } from '../audit-log.ts';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { renewalOf } from '../call-messages.ts';
@@ -21,7 +22,13 @@ export function prepareSave(
         "save: a stream with steps cannot be abandoned while it is open. Stop it first, with 'break' or its signal.",
     };
   if (head.page !== undefined) session.keepAge();
-  if (renewal?.abandon === true) session.kept?.setOpenCalls({ unfinished: undefined });
+  if (renewal?.abandon === true) {
+    const { method, key } = session.kept?.openCalls.unfinished ?? {};
+    // In a named session, only the holder knows whether this state gets stored.
+    if (method !== undefined && session.named === undefined)
+      host.log('warn', abandonment.event, { text: abandonment.text, method, key });
+    session.kept?.setOpenCalls({ unfinished: undefined });
+  }
   if (renewal?.fresh === true) session.history?.renew(host);
   // A page that pays again under its own `key` must not be charged again.
   else if (renewal !== undefined) session.history?.rename(host);

@@ -2,6 +2,7 @@ import type { Host } from '@rserpool/pool-engine';
 import type { CallFailure } from '../call-failures.ts';
 import type { CallMeta, CallStatus, Departure } from '../call-messages.ts';
 import type { HeldBudget } from '../held-budget.ts';
+import type { StartedStep } from '../named/named-protocol.ts';
 import type { CallEnding } from './call-ending.ts';
 import type { Journal } from './journal.ts';
 import type { ResultPacker } from './result-packer.ts';
@@ -20,6 +21,8 @@ export interface ServedCall {
   readonly isNamed: boolean;
   /** Its holder only asks for permission, so the service need not have the method. Hooks and `owner` run, and then `checkKey`. */
   readonly isCheck: boolean;
+  /** Its holder finishes it unasked, so the hooks see another caller, of whom the method must see nothing. */
+  readonly isFinishing: boolean;
   /** Whether the caller has made it on a session. */
   readonly hasSession: boolean;
   /** Whether its caller can repeat it with the same idempotency key: it belongs to a session, or has got a key from its caller or parent. */
@@ -127,5 +130,7 @@ export interface CallService {
   readonly hasOwners?: boolean;
   /** What a caller may read of an exception of the application. Default: nothing. */
   shownMessage?(thrown: unknown): string;
+  /** Reads the steps of a journal. */
+  stepsOf?(journal: Journal, callKey: string): StartedStep[];
   run(call: ServedCall, state: object): RunningCall;
 }

@@ -5,7 +5,6 @@ import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import type { Fields } from '../state-fields.ts';
 import { maxValueBytes } from '../values.ts';
-import type { UnfinishedCall } from './open-calls.ts';
 
 /** The `data` of the error. It has no values of fields. */
 export interface Overflow {
@@ -71,12 +70,6 @@ export function reportOverflow(
   host.log('error', 'state too large', { text: failure.message, method, ...failure.data });
   if (!hasSteps) return failure;
   const advice =
-    "The call's steps have run. Repeat it right after the shortening to keep its outcome without running them again; any other change then abandons it.";
+    "The call's steps have run. Repeat it after the shortening to keep its outcome without running them again, or abandon it.";
   return { ...failure, message: `${failure.message} ${advice}` };
-}
-
-export function reportAbandoned(host: Host, { method, key }: UnfinishedCall): void {
-  const text =
-    'The call ran all its steps, but its changes did not fit into the state. The caller shortened the state, and went on without repeating the call.';
-  host.log('warn', 'overflowed call abandoned', { text, method, key });
 }

@@ -143,13 +143,18 @@ async function unfinishedInStore(
   const found = (await callOf(target, unfinishedMethod)) as FoundCall | undefined;
   if (found?.id !== named.unfinished?.id) named.unfinished = undefined;
   if (found === undefined) return undefined;
-  const { id, method, input, ...more } = found;
-  const call = { id, method, input: textOfValue(input, 'input'), isStopped: found.isStopped };
+  const { id, method, input, ageMs, isRunning, isStopped } = found;
+  const call = { id, method, input: textOfValue(input, 'input'), isStopped };
   const abandonIt = async (options?: UpkeepOptions): Promise<void> => {
     await callOf(target, abandonMethod, id, options);
     if (named.unfinished?.id === id) named.unfinished = undefined;
   };
-  return resumableOf(target, call, { ...more, abandon: abandonIt }) as NamedUnfinishedCall;
+  return resumableOf(target, call, {
+    ageMs,
+    isRunning,
+    isStopped,
+    abandon: abandonIt,
+  }) as NamedUnfinishedCall;
 }
 
 function resumableOf(target: SessionTarget, call: StoredCall, more: object): ResumableCall {

@@ -12,6 +12,11 @@ export interface UnfinishedCall {
   readonly method: string;
   /** The input that the method was called with. Undefined if the server's hooks do not let you call that method. */
   readonly input: unknown;
+  /**
+   * The steps that may have run, each with its idempotency `key`, by which you can look it up at its provider. Undefined if the input is
+   * hidden from you, the journal is damaged, or the server is of release 1.0.0.
+   */
+  readonly steps: readonly { readonly name: string; readonly key: string }[] | undefined;
   /** The time since its first step began. */
   readonly ageMs: number;
   /** A holder is running it, or has done so within the last five seconds. */
@@ -70,7 +75,8 @@ export async function unfinished(
   const methods = methodsOfNamed('unfinished', session);
   const found = (await methods.call(unfinishedMethod, undefined, options)) as FoundCall | undefined;
   if (found === undefined) return undefined;
-  const { id, ...call } = found;
+  const { id, method, input, steps, ageMs, isRunning, isStopped } = found;
+  const call = { method, input, steps, ageMs, isRunning, isStopped };
   const resumes = { resumes: id, resumesStopped: call.isStopped };
   const withMeta = (given?: CallOptions): CallOptions => ({
     ...(options?.meta && { meta: options.meta }),
@@ -88,8 +94,8 @@ export async function unfinished(
 }
 
 /**
- * Abandons the unfinished call of a named session, if it has one, so that other calls can change the state again. If the call is running, it
- * starts no further step. No step is undone. Hooks see this as the method `$abandon`.
+ * Abandons the unfinished call of a named session, if it has one, so that other calls can change the state again. No attempt of a step starts
+ * after this has resolved, which takes up to 5 s if the call is running. No step is undone, and the call's changes to the state are lost. Hooks see this as the method `$abandon`.
  * @throws CallError as for any call
  * @throws RSerPoolError `invalid-argument` if `session` is not a named session
  * @example

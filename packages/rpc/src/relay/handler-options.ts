@@ -1,9 +1,12 @@
 import { listOf, pick, poolName, text } from '@rserpool/pool/internal';
 import type { Checks } from '@rserpool/pool/internal';
+import type { HolderParts } from '@rserpool/rpc-engine';
+import { invalid } from '../calls/entry-options.ts';
 import { storeCheck } from '../named/store.ts';
 import type { Store } from '../named/store.ts';
 import { serveChecks } from '../server/serve-options.ts';
 import type { ServeOptions } from '../server/serve-options.ts';
+import { checkNames } from '../server/served-methods.ts';
 
 const ofServe = [
   'methods',
@@ -56,6 +59,11 @@ export interface HandlerOptions<H = object, Context = never> extends Pick<
    * sessions, and neither takes nor gives tokens. It needs a class and the option `owner`. Default: each browser holds its own session.
    */
   readonly store?: Store | undefined;
+  /**
+   * The methods whose unfinished calls a page may abandon in a named session. Abandoning drops a call's changes to the state and keeps the
+   * effects of its steps, so never list a method that spends a balance or a quota. It needs the option `store`. Default: none.
+   */
+  readonly abandonable?: readonly string[] | undefined;
 }
 
 export const handlerChecks = {
@@ -63,6 +71,21 @@ export const handlerChecks = {
   pool: poolName,
   key: serveChecks.key,
   store: storeCheck,
+  abandonable: listOf('names of methods', text),
   origins: listOf('origins', text),
   forwardHeaders: listOf('names of headers', text),
 } as Checks<HandlerOptions<object, unknown>>;
+
+/** @throws RSerPoolError invalid-argument if the option `abandonable` does not fit the others */
+export function pageMethodsOf(
+  methods: readonly string[],
+  { abandonable = [], store }: Pick<HandlerOptions, 'abandonable' | 'store'>,
+): NonNullable<HolderParts['pageMethods']> {
+  const listed = new Set(methods);
+  checkNames('abandonable', abandonable, listed);
+  if (abandonable.length > 0 && store === undefined)
+    throw invalid(
+      "handler: option 'abandonable' needs the option 'store'. A page that holds its own session can abandon any call.",
+    );
+  return { listed, abandonable: new Set(abandonable) };
+}

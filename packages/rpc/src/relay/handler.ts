@@ -18,7 +18,7 @@ import type {
 import { StateKeys, digest } from '../server/state-keys.ts';
 import { journalCiphers } from '../steps/journal-ciphers.ts';
 import { Callers } from './callers.ts';
-import { handlerChecks } from './handler-options.ts';
+import { handlerChecks, pageMethodsOf } from './handler-options.ts';
 import type { HandlerOptions } from './handler-options.ts';
 import { localClient } from './local-pool.ts';
 import { readOrigin } from './origins.ts';
@@ -92,6 +92,7 @@ function routeOf(handlers: object, options: Given<HandlerOptions<object, unknown
   const host = backgroundContext(options).run(() => new NodeHost(log));
   const service = new Handlers(name, handlers, options, log);
   if (store !== undefined) checkFitsStore(service);
+  const pageMethods = pageMethodsOf(service.methods, options);
   rejectEmptyKeyVariable(options);
   const keys = new StateKeys(name, options);
   const ciphers = journalCiphers(name, () => keys.keys.map(({ bytes }) => bytes));
@@ -107,7 +108,7 @@ function routeOf(handlers: object, options: Given<HandlerOptions<object, unknown
     sealing: service.newState && keys,
     isRelayDraining: (): boolean => drain.hasBegun,
   });
-  const relay = new PageRelay(options, store && holderPartsOf(client, name, store));
+  const relay = new PageRelay(options, store && { ...holderPartsOf(client, name, store), pageMethods });
   const drain = new RouteDrain({ host, relay, work: service.steps.work }, options);
   const route = webRoute({
     relay,

@@ -12,6 +12,8 @@ import { SubscriberQueue } from './subscriber-queue.ts';
 import { CallSteps } from '../steps/call-steps.ts';
 import type { StepSettings } from '../steps/call-steps.ts';
 import type { Invocation } from '../steps/invocation.ts';
+import { dataMember, encodeMember } from '../steps/recorded-caller.ts';
+import type { Members } from '../steps/recorded-caller.ts';
 import { runAsCleanup, StepGroup } from '../steps/stop-exemptions.ts';
 import type { StepFunction, StreamFunction } from '../steps/step-types.ts';
 
@@ -39,6 +41,8 @@ export class HandlerCall implements RunningCall {
   readonly pool: string;
   context: unknown;
   readonly #served: ServedCall;
+  /** The server's option, which a hook may replace in `context`. */
+  readonly #context: unknown;
   readonly #cancellation = new Cancellation();
   readonly #steps: CallSteps;
   readonly #budget: HeldBudget | undefined;
@@ -56,7 +60,7 @@ export class HandlerCall implements RunningCall {
     this.#served = served;
     this.#budget = settings.budget;
     this.pool = pool;
-    this.context = context;
+    this.context = this.#context = context;
   }
 
   /** These helpers are static, since applications own all other names on a Call. */
@@ -64,15 +68,31 @@ export class HandlerCall implements RunningCall {
     return call.#steps;
   }
 
-  /** A view of the Call whose steps belong to one invocation, so that a run which is unwinding cannot start a step in the next run. */
-  static boundTo(call: HandlerCall, invocation: Invocation): HandlerCall {
-    return new Proxy(call, {
+  /**
+   * The method's view of the Call. Its steps belong to one invocation, so that a run which is unwinding cannot start a step in the next run.
+   * In a replay, it has the first caller's members, and the hooks keep theirs.
+   */
+  static boundTo(call: HandlerCall, invocation: Invocation, hasHooks: boolean): HandlerCall {
+    const { isNamed, isResumable, journal } = call.#served;
+    const keepsCaller = (hasHooks && isResumable) || isNamed || journal !== undefined;
+    const members = keepsCaller ? call.#callerMembers() : undefined;
+    const restored = members && call.#steps.restoreCaller(invocation, members, call.#context);
+    return new Proxy(restored === undefined ? call : call.#copyWith(restored), {
       get(target, name): unknown {
-        const value: unknown = Reflect.get(target, name);
-        if (typeof value !== 'function' || Object.hasOwn(target, name)) return value;
-        // The methods of the class use private fields, which a proxy lacks.
-        return name === 'step' || name === 'stream' ? invocation[name].bind(invocation) : value.bind(target);
+        if (Object.hasOwn(target, name)) {
+          const member = members?.get(name);
+          if (typeof member?.value === 'object') encodeMember(member);
+          return Reflect.get(target, name);
+        }
+        // The members of the class use private fields, which a proxy and a copy lack.
+        const value: unknown = Reflect.get(HandlerCall.prototype, name, call);
+        if (typeof value !== 'function') return value;
+        return name === 'step' || name === 'stream' ? invocation[name].bind(invocation) : value.bind(call);
       },
+      // A hook may read afterwards what the method has set.
+      set: (target, name, value) =>
+        Reflect.set(call, name, value) &&
+        (target === call || Reflect.defineProperty(target, name, dataMember(value))),
     });
   }
 
@@ -287,6 +307,24 @@ export class HandlerCall implements RunningCall {
   onPart(part: IteratorResult<unknown, unknown>): void {
     if (part.done === true) this.#parts?.end();
     else this.#parts?.push(part); // a large part is decoded when its value is read
+  }
+
+  /** What says who the caller is: the properties that hooks have set, and in a named session also `meta` and `identity`. */
+  #callerMembers(): Members {
+    const members = new Map<string | symbol, PropertyDescriptor>();
+    if (this.#served.isNamed)
+      members.set('meta', dataMember(this.meta)).set('identity', dataMember(this.#served.identity));
+    for (const name of Reflect.ownKeys(this))
+      if (name !== 'pool' && (name !== 'context' || this.context !== this.#context))
+        members.set(name, Reflect.getOwnPropertyDescriptor(this, name) ?? {});
+    return members;
+  }
+
+  #copyWith(members: Members): HandlerCall {
+    const copy = { __proto__: HandlerCall.prototype, pool: this.pool, context: this.#context };
+    for (const [name, member] of members)
+      Object.defineProperty(copy, name, { ...member, configurable: true });
+    return copy as unknown as HandlerCall;
   }
 
   /** @throws TypeError if the next run would lack what this one does for the items that it would leave out */

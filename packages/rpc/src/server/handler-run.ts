@@ -4,7 +4,7 @@ import { TransportError } from '@rserpool/pool-engine';
 import { ErrorCode } from '@rserpool/pool';
 import type { Log } from '@rserpool/pool';
 import { formatThrown } from '@rserpool/pool/internal';
-import { messageOf } from '@rserpool/runtime';
+import { AsyncContext, messageOf } from '@rserpool/runtime';
 import { CallError, isChosenFailure } from '../calls/call-error.ts';
 import { checkedInput } from './contracts.ts';
 import type { StandardSchema } from './contracts.ts';
@@ -16,6 +16,7 @@ import { innerMessageOf, wouldMislead } from './inner-errors.ts';
 import type { Method } from './served-methods.ts';
 import { rejectStreamChange } from './server-hooks.ts';
 import type { CallSteps } from '../steps/call-steps.ts';
+import { runScope } from '../steps/discarded-rejections.ts';
 import type { Invocation } from '../steps/invocation.ts';
 import { rejectionOfErrorData } from '../steps/recorded-value.ts';
 import { isMeantForCaller, shownMessage } from './shown-message.ts';
@@ -151,14 +152,15 @@ export class HandlerRun {
 
   #invoke(invocation: Invocation): unknown {
     return this.#handler.ownerOf === undefined
-      ? this.#callMethod(invocation)
+      ? this.#inMethodContext(invocation, () => this.#callMethod(invocation))
       : this.#invokeAsOwner(invocation);
   }
 
   async #invokeAsOwner(invocation: Invocation): Promise<unknown> {
     const owner = await this.#handler.ownerOf?.(this.#call);
     const name = nameOfOwner(owner);
-    if (this.#served.claim(name)) return this.#callMethod(invocation);
+    if (this.#served.claim(name))
+      return this.#inMethodContext(invocation, () => this.#callMethod(invocation));
     const text =
       name === undefined && this.#served.isNamed
         ? "a named session needs a user, and 'owner' has returned none for this caller. Sign in as a user who may use the session."
@@ -166,17 +168,23 @@ export class HandlerRun {
     throw new CallError('wrong-owner', `${this.#call.method}: ${text}`);
   }
 
+  /** A call that is finished for another caller must not find that one's login in the async context. */
+  #inMethodContext<T>(invocation: Invocation | undefined, work: () => T): T {
+    if (!this.#served.isFinishing || invocation === undefined) return work();
+    return AsyncContext.root.run(() => runScope.run(invocation, work));
+  }
+
   #callMethod(invocation: Invocation): unknown {
-    const { method, target, schema, hook } = this.#handler;
-    if (hook !== undefined) HandlerCall.captureContext(this.#call);
+    const { method, target, schema, hook, ownerOf } = this.#handler;
+    if (hook !== undefined || this.#served.isFinishing) HandlerCall.captureContext(this.#call);
     const duplicate = this.#served.checkKey();
     if (duplicate !== undefined) throw CallError.from(duplicate, duplicate.done === 'yes' || undefined);
     if (this.#last !== 'none') this.#state = this.#served.restart(true);
     this.#last = 'running';
     const self = target ?? this.#state;
-    const call = HandlerCall.boundTo(this.#call, invocation);
     const input = this.#call.beginRun(this.#input());
     invocation.onMethodCall(target === undefined ? self : undefined);
+    const call = HandlerCall.boundTo(this.#call, invocation, (hook ?? ownerOf) !== undefined);
     if (schema === undefined) return method.call(self, input, call);
     const validation = checkedInput(schema, this.#call.method, input);
     const checkedValue = this.#steps.checks?.watchSchema(validation) ?? validation;
@@ -209,7 +217,7 @@ export class HandlerRun {
     this.#releaseDrain(); // a stream whose reader has left may wait for its next event for ever
     try {
       const sent = mapItems === undefined ? items : this.#mapped(items, mapItems);
-      await this.#call.sendAll(sent, isPaced, invocation);
+      await this.#inMethodContext(invocation, () => this.#call.sendAll(sent, isPaced, invocation));
       return streamEnd;
     } catch (thrown) {
       this.#onThrow(invocation);

@@ -1,5 +1,12 @@
 import { ResultPacker, usageError } from '@rserpool/rpc-engine';
-import type { CallService, HeldBudget, RunningCall, ServedCall } from '@rserpool/rpc-engine';
+import type {
+  CallService,
+  HeldBudget,
+  Journal,
+  RunningCall,
+  ServedCall,
+  StartedStep,
+} from '@rserpool/rpc-engine';
 import type { Log } from '@rserpool/pool';
 import { wrongArgument } from '@rserpool/pool/internal';
 import { schemasOf } from './contracts.ts';
@@ -13,6 +20,8 @@ import type { Method } from './served-methods.ts';
 import { serverHookOf } from './server-hooks.ts';
 import { checkStateClass } from './state-class.ts';
 import type { SessionClass } from './state-class.ts';
+import { startedStepsOf } from '../steps/running-step.ts';
+import { StepLog } from '../steps/step-log.ts';
 import { StepMonitor } from '../steps/step-monitor.ts';
 import type { StepTestOptions } from '../steps/test-checks.ts';
 import { shownMessage } from './shown-message.ts';
@@ -99,6 +108,10 @@ export class Handlers implements CallService {
 
   shownMessage(thrown: unknown): string {
     return shownMessage(thrown, this.#isTest);
+  }
+
+  stepsOf(journal: Journal, callKey: string): StartedStep[] {
+    return startedStepsOf(new StepLog(journal), callKey);
   }
 
   run(served: ServedCall, state: object): RunningCall {

@@ -46,7 +46,7 @@ export function servedMethods(target: object, chosen: readonly string[]): Map<st
 export function checkNames(
   option: string,
   names: readonly string[],
-  methods: ReadonlyMap<string, unknown>,
+  methods: Pick<ReadonlySet<string>, 'has'>,
 ): void {
   const unknown = names.find((name) => !methods.has(name));
   if (unknown !== undefined) throw wrongArgument(option, 'names of methods', unknown);

@@ -1,10 +1,12 @@
-import { asDiagnosis } from '@rserpool/rpc-engine';
+import { asDiagnosis, usageError } from '@rserpool/rpc-engine';
 import type { Journal, ServedCall } from '@rserpool/rpc-engine';
 import { CallError, errorOfCall } from '../calls/call-error.ts';
 import type { Cancellation } from '../server/cancellation.ts';
-import { runScope } from './discarded-rejections.ts';
+import { asDiscardError, runScope } from './discarded-rejections.ts';
 import { Invocation, outsideHandler } from './invocation.ts';
 import type { InvocationOwner } from './invocation.ts';
+import { recordOf, restoredMembers } from './recorded-caller.ts';
+import type { Members } from './recorded-caller.ts';
 import type { CallFacts, Source } from './running-step.ts';
 import { StatusReporter } from './status-reporter.ts';
 import { enclosingStep } from './step-context.ts';
@@ -43,6 +45,10 @@ export class CallSteps implements InvocationOwner {
   readonly #call: CallFacts;
   readonly #cancellation: Cancellation;
   readonly #settings: StepSettings;
+  /** What the hooks had put on the Call when the method was last called. Undefined if nothing can say who the caller is. */
+  #members: Members | undefined;
+  /** Defined if a replay has restored it. */
+  #meta: CallFacts['meta'] | undefined;
   // Created when they are needed, which for most calls is never.
   #context: StepContext | undefined;
   #report: UnfinishedReport | undefined;
@@ -92,6 +98,25 @@ export class CallSteps implements InvocationOwner {
       if (delayMs !== undefined)
         await new Promise<void>((resolve) => this.served.host.setTimer(delayMs, resolve));
     }
+  }
+
+  /**
+   * The method is about to be called.
+   * @param context the server's option
+   * @returns the members that the method gets instead of those of the present hooks, if this is a replay
+   */
+  restoreCaller(invocation: Invocation, members: Members, context: unknown): Members | undefined {
+    this.#members = members;
+    if (this.#context === undefined) return undefined;
+    const onUnavailable = (name: string): never => {
+      const text = `it reads 'call.${name}', which the journal lacks, so it cannot be finished for another caller. Resume it as its first caller. Let hooks put plain data on 'call', and pass resources in the option 'context'.`;
+      invocation.run?.onPlaceholderUsed('caller unavailable', text);
+      throw asDiscardError(usageError(`${this.served.method}: ${text}`));
+    };
+    const finishing = this.served.isFinishing ? { context, onUnavailable } : undefined;
+    const restored = restoredMembers(this.#context.log.caller, members, finishing);
+    if (this.served.isNamed) this.#meta = (restored.get('meta')?.value ?? {}) as CallFacts['meta'];
+    return restored;
   }
 
   step(name: string, action: (step: Step) => unknown, options?: StepOptions): Promise<unknown> {
@@ -174,11 +199,14 @@ export class CallSteps implements InvocationOwner {
 
   #newContext(journal: Journal): StepContext {
     const { served } = this;
+    const log = new StepLog(journal);
+    if (journal.origin === 'new' && this.#members !== undefined) log.recordCaller(recordOf(this.#members));
     return {
       served,
       call: this.#call,
+      meta: () => this.#meta ?? this.#call.meta,
       journal,
-      log: new StepLog(journal),
+      log,
       cancellation: this.#cancellation,
       status: new StatusReporter(served),
       checks: this.checks,

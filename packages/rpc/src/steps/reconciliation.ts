@@ -23,7 +23,7 @@ export function checkKeyAge(
   if (startedAtMs === undefined) {
     if (options.keyTtlMs === Infinity) return;
     const text = "The stored journal has no start time for the step, so 'keyTtlMs' counts from now.";
-    const key = stepKeyOf(served, name);
+    const key = stepKeyOf(served.key, name);
     served.host.log('warn', 'old step repeated', { text, method: served.method, step: name, key });
     return;
   }
@@ -31,6 +31,6 @@ export function checkKeyAge(
   const startedAt = new Date(startedAtMs).toISOString();
   throw new ReconciliationRequired(
     `step '${name}' started at ${startedAt}, longer ago than its 'keyTtlMs', so repeating it could double its effect`,
-    { step: name, key: stepKeyOf(served, name), startedAt },
+    { step: name, key: stepKeyOf(served.key, name), startedAt },
   );
 }

@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { decodeText, sortedForm, stepKeyMark, textOfValue, usageError } from '@rserpool/rpc-engine';
-import type { EncodedValue, ServedCall } from '@rserpool/rpc-engine';
+import type { EncodedValue, ServedCall, StartedStep } from '@rserpool/rpc-engine';
 import { Cancellation } from '../server/cancellation.ts';
 import type { ParentCall } from '../calls/parent-call.ts';
 import { digest } from '../server/state-keys.ts';
 import { cancellableParts } from './cancellable-parts.ts';
-import type { Outcome } from './step-log.ts';
+import type { Outcome, StepLog } from './step-log.ts';
 import type { StreamFunction, StreamStep } from './step-types.ts';
 
 export type Source = Parameters<StreamFunction>[1];
@@ -17,8 +17,12 @@ interface InnerCall {
   state: 'pending' | 'succeeded' | 'failed';
 }
 
-export function stepKeyOf(served: ServedCall, name: string): string {
-  return digest(JSON.stringify(['step', served.key, name]));
+export function stepKeyOf(callKey: string, name: string): string {
+  return digest(JSON.stringify(['step', callKey, name]));
+}
+
+export function startedStepsOf(log: StepLog, callKey: string): StartedStep[] {
+  return log.startedSteps.map((name) => ({ name, key: stepKeyOf(callKey, name) }));
 }
 
 function isIterable(value: unknown): boolean {
@@ -46,7 +50,7 @@ export class RunningStep implements ParentCall {
 
   /** @param recorded the parts of earlier runs */
   constructor(
-    { served, call }: { served: ServedCall; call: CallFacts },
+    { served, call, meta }: { served: ServedCall; call: CallFacts; meta: () => CallFacts['meta'] },
     name: string,
     recorded: readonly Outcome[],
     timeoutMs?: number,
@@ -54,9 +58,10 @@ export class RunningStep implements ParentCall {
     this.innerTimeoutMs = timeoutMs;
     this.#served = served;
     this.#recorded = recorded;
-    ({ pool: this.pool, method: this.method, attempt: this.attempt, meta: this.meta } = call);
+    ({ pool: this.pool, method: this.method, attempt: this.attempt } = call);
+    this.meta = meta();
     this.name = name;
-    this.key = stepKeyOf(served, name);
+    this.key = stepKeyOf(served.key, name);
   }
 
   get parts(): unknown[] {

@@ -11,6 +11,8 @@ import type { TestChecks } from './test-checks.ts';
 export interface StepContext {
   readonly served: ServedCall;
   readonly call: CallFacts;
+  /** In a named session, that of the first caller. */
+  readonly meta: () => CallFacts['meta'];
   readonly journal: Journal;
   readonly log: StepLog;
   /** The cancellation of the whole call. */

@@ -31,6 +31,8 @@ export interface ExecutionOwner {
   newAttempt(isRetry: boolean): RunningStep;
   onStateChange(): void;
   onRetry(reason: string, delayMs: number): void;
+  /** Resolves when a retry may start, and never if the caller has gone. */
+  whenRetryAllowed(): Promise<void>;
 }
 
 type ExecutionState =
@@ -159,9 +161,10 @@ export class StepExecution {
     const grownMs = Math.min(retryDelayMs * 2 ** Math.min(earlierFailures, 30), maxRetryDelayMs);
     const delayMs = Math.round(Math.max(retryDelayMs, grownMs) * (1 + host.randomUint32() / 2 ** 32 / 4));
     const decision = deferred<'retry' | 'give-up'>();
+    const retry = (): void => void this.#owner.whenRetryAllowed().then(() => decision.resolve('retry'));
     this.#enter({
       name: 'backing-off',
-      timer: host.setTimer(delayMs, () => decision.resolve('retry')),
+      timer: host.setTimer(delayMs, retry),
       giveUp: () => decision.resolve('give-up'),
     });
     this.#owner.onRetry(messageOf(thrown), delayMs);

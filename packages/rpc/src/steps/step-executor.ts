@@ -1,4 +1,4 @@
-import { isDiagnosis, textOfValue } from '@rserpool/rpc-engine';
+import { isDiagnosis, maxConfirmationMs, textOfValue } from '@rserpool/rpc-engine';
 import { redactCredentials } from '@rserpool/pool-engine';
 import { deferred, formatThrown } from '@rserpool/pool/internal';
 import { isTerminalError } from '../server/inner-errors.ts';
@@ -122,6 +122,7 @@ export class StepExecutor {
         );
       },
       onStateChange: () => status.setHold(execution, execution.hasOwnTimeLimit),
+      whenRetryAllowed: () => (served.isNamed ? this.#whenConfirmed(0) : Promise.resolve()),
       onRetry: (reason, delayMs) =>
         served.host.log('warn', 'step retried', {
           text: redactCredentials(reason),
@@ -173,11 +174,26 @@ export class StepExecutor {
     this.#run.stopGate.onStart(step);
     if (isBinding) log.onReached(name, items);
     log.onStarted(name, Date.now());
+    await this.#whenConfirmed(itemsToAwait);
+    return true;
+  }
+
+  /**
+   * Waits until the caller holds the journal, and the reader has asked for what follows these items.
+   *
+   * A named session's holder confirms a new entry with a write, which fails once the call is abandoned. That write also renews the lease,
+   * whose end `abandon` awaits. So a confirmation counts only while that lease must still be live.
+   */
+  async #whenConfirmed(items: number): Promise<void> {
+    const { journal, log, served } = this.#context;
+    const askedAtMs = served.host.nowMs();
+    if (served.isNamed) log.onAttempt();
     await new Promise<void>((resolve) => {
-      journal.whenHeld(itemsToAwait, this.canMove, resolve);
+      journal.whenHeld(items, this.canMove, resolve);
       if (journal.isSettling) this.#run.schedule();
     });
-    return true;
+    const isLate = served.isNamed && served.host.nowMs() - askedAtMs > maxConfirmationMs;
+    if (isLate && this.#run.startsSteps) await this.#whenConfirmed(items);
   }
 
   #mayStart(step: StepDefinition): boolean {

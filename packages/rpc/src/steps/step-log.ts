@@ -1,6 +1,7 @@
 // The entries of a journal. Each is a kind, a space, the step's name in JSON, a tab and a value (docs/reference/formats/calls.md).
 import { decodeText, textOfValue } from '@rserpool/rpc-engine';
 import type { Departure, Journal } from '@rserpool/rpc-engine';
+import type { CallerRecord } from './recorded-caller.ts';
 
 /** A step has one `value` or `error`, or in a stored journal `unserialisable`. A source has `part`s, and then its `end` or an `error`. */
 export interface EncodedOutcome {
@@ -44,6 +45,7 @@ export class StepLog {
   /** The last step that was reached: the items before it, and its index. */
   #furthest = atStart;
   #stop: StopPoint | undefined;
+  #caller: CallerRecord | undefined;
   /** Defined once the stop point is recorded: the steps that had started by then. */
   #stepsBeforeStop: ReadonlySet<string> | undefined;
 
@@ -58,6 +60,11 @@ export class StepLog {
 
   get stop(): StopPoint | undefined {
     return this.#stop;
+  }
+
+  /** Undefined if the journal was begun by a server of 1.0.0, or by one without hooks outside of a named session. */
+  get caller(): CallerRecord | undefined {
+    return this.#caller;
   }
 
   /** The steps that may have started. Sources run ahead of the reader, so they count only until the reader leaves. */
@@ -130,6 +137,10 @@ export class StepLog {
     return { kind, text, index: this.#append(kind, name, text) };
   }
 
+  recordCaller(caller: CallerRecord): void {
+    this.#append('caller', null, JSON.stringify(caller));
+  }
+
   onReached(name: string, items: number): void {
     if (!this.#reached.has(name)) this.#append('reached', name, String(items));
   }
@@ -138,6 +149,11 @@ export class StepLog {
     if (this.#startTimesMs.has(name)) return;
     this.#startTimesMs.set(name, nowMs);
     this.#journal.append(`started null\t[${JSON.stringify(name)},${nowMs}]`);
+  }
+
+  /** Makes the journal grow, so that its holder has to store it. */
+  onAttempt(): void {
+    this.#append('attempt', null, '');
   }
 
   /** For a journal that its caller has not confirmed, so that none of its steps has started. */
@@ -168,6 +184,7 @@ export class StepLog {
   #read(kind: string, name: string | null, text: string, index: number): void {
     if (kind === 'started') this.#startTimesMs.set(...(JSON.parse(text) as [string, number]));
     else if (kind === 'mark') this.#marks.add(JSON.parse(text) as Mark);
+    else if (kind === 'caller') this.#caller = JSON.parse(text) as CallerRecord;
     else if (kind === 'stop') {
       this.#stop = decodeText(text) as StopPoint;
       this.#stepsBeforeStop = new Set(this.#reached);

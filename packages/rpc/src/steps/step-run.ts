@@ -243,6 +243,14 @@ export class StepRun implements ExecutorOwner, GateOwner {
     for (const step of this.executor.active('step')) step.stopRetrying();
   }
 
+  /** The handler has used a value that the journal lacks. The call may have ended already, and then only the log can report this. */
+  onPlaceholderUsed(event: string, text: string, step?: string): void {
+    const { host, method, key } = this.#context.served;
+    if (!this.#hasUsedPlaceholder) host.log('error', event, { text, method, key, ...(step && { step }) });
+    this.#hasUsedPlaceholder = true;
+    this.halt(text);
+  }
+
   /** Advances when no promise is left to settle: a tick that a microtask asks for comes after all microtasks. */
   schedule(): void {
     if (this.#isScheduled) return;
@@ -410,16 +418,8 @@ export class StepRun implements ExecutorOwner, GateOwner {
 
   /** @throws CallError the recorded one */
   #decode(name: string, outcome: Outcome): unknown {
-    const onMisuse = (message: string): void => {
-      const { host, method, key } = this.#context.served;
-      // The call may have ended already, and then only the log can report this.
-      if (!this.#hasUsedPlaceholder)
-        host.log('error', 'step outcome unavailable', { text: message, method, key, step: name });
-      this.#hasUsedPlaceholder = true;
-      this.halt(message);
-    };
     return decodeOutcome(name, outcome, {
-      onMisuse,
+      onMisuse: (text) => this.onPlaceholderUsed('step outcome unavailable', text, name),
       isAmbiguous: (className) => this.#context.log.hasMark(`ambiguous ${outcome.index} ${className}`),
     });
   }

@@ -1,12 +1,10 @@
 import type { LogLevel } from '@rserpool/pool-engine';
+import { sessionIdMeta, stepFields } from '@rserpool/rpc-engine';
 import { callAuditEvents } from '@rserpool/pool/internal';
 import { isTerminalError } from '../server/inner-errors.ts';
-import { stepKeyOf } from './running-step.ts';
+import { startedStepsOf } from './running-step.ts';
 import type { StepContext } from './step-context.ts';
 import type { StepMonitor } from './step-monitor.ts';
-
-/** Of a longer list, the log has the first and the last steps. */
-const maxListedSteps = 20;
 
 /**
  * Tells operators when a call stops between its steps, and when such a call finishes later. Only the caller has the journal, so this is the
@@ -79,24 +77,15 @@ export class UnfinishedReport {
     const { served, call, journal, log, cancellation } = this.#context;
     if (this.#isReported || journal.isUnused) return false;
     this.#isReported = true;
-    const names = log.startedSteps;
-    const stepCount = names.length;
-    names.splice(maxListedSteps / 2, Math.max(0, stepCount - maxListedSteps));
-    const details =
-      event === callAuditEvents.recovered
-        ? { outcome: journal.outcome }
-        : {
-            steps: names.join(', '),
-            stepKeys: names.map((name) => stepKeyOf(served, name)).join(', '),
-            stepCount,
-          };
     cancellation.context.run(() =>
       served.host.log(level, event, {
         text,
         pool: call.pool,
         method: served.method,
         key: served.key,
-        ...details,
+        ...(served.isNamed && { session: served.meta[sessionIdMeta] }),
+        ...(event === callAuditEvents.recovered && { outcome: journal.outcome }),
+        ...stepFields(startedStepsOf(log, served.key)),
       }),
     );
     return true;

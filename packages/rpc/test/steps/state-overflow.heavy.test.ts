@@ -77,7 +77,7 @@ describe.each(['Node', 'browser'])('with the %s client', (client) => {
     await all(chat.ask(turn(4)));
 
     expect([await chat.turns(), bills.length]).toEqual([[3, 4], 4]);
-    expect(logged('overflowed call abandoned')).toEqual([]);
+    expect(logged('call abandoned')).toEqual([]);
   });
 
   test('until the shortening, no other call pays or changes the state', async () => {
@@ -90,14 +90,25 @@ describe.each(['Node', 'browser'])('with the %s client', (client) => {
     expect([await chat.turns(), bills.length]).toEqual([[1, 2, 3], 4]);
   });
 
-  test.each(['with', 'without'])('after the shortening, a call %s steps abandons the turn', async (kind) => {
-    const { chat, bills, logged } = await overflowedChatOf(client);
+  test('after the shortening, other calls stay blocked, and the repeat does not pay again', async () => {
+    const { chat, bills } = await overflowedChatOf(client);
+    const blocked = { code: 'state-too-large', data: { method: 'ask', input: turn(4) } };
     await chat.shorten();
-    await (kind === 'with' ? all(chat.ask(turn(0, 10))) : chat.add(10));
 
-    expect(logged('overflowed call abandoned')).toMatchObject([{ level: 'warn', method: 'ask' }]);
-    await all(chat.ask(turn(5)));
-    expect([await chat.turns(), new Set(bills).size]).toEqual([[2, 3, 0, 5], bills.length]);
+    await expect(all(chat.ask(turn(0, 10)))).rejects.toMatchObject(blocked);
+    await expect(chat.add(10)).rejects.toMatchObject(blocked);
+    await all(chat.ask(turn(4)));
+    await chat.add(10);
+    expect([await chat.turns(), bills.length]).toEqual([[2, 3, 4, 0], 4]);
+  });
+
+  test('abandoning the turn lets other calls change the state', async () => {
+    const { chat, logged } = await overflowedChatOf(client);
+    await chat.save({ abandon: true });
+    await chat.add(10);
+
+    expect(logged('call abandoned')).toMatchObject([{ level: 'warn', method: 'ask' }]);
+    expect(await chat.turns()).toEqual([1, 2, 3, 0]);
   });
 });
 
@@ -110,14 +121,6 @@ test('a page can shorten and resume after a reload', async () => {
   await all(open?.resume() as AsyncIterable<unknown>);
 
   expect([await chat.turns(), bills.length, await unfinished(chat)]).toEqual([[2, 3, 4], 4, undefined]);
-});
-
-test('a page cannot resume a turn that a later change has abandoned', async () => {
-  const { reload } = await overflowedChatOf('browser');
-  await reload().shorten();
-  await reload().untag();
-
-  expect(await unfinished(reload())).toBeUndefined();
 });
 
 test('a token above a lowered limit opens with a new field, and can shrink but not grow', async () => {
