@@ -158,9 +158,23 @@ export class UpkeepCall extends StoreCall {
 
   /** @param onFound gets undefined if there is no call that the caller may know of */
   #inspect(open: OpenCall | undefined, onFound: (call: Inspection | undefined) => void): void {
+    if (open === undefined) return this.#askServers(undefined, undefined, onFound);
+    this.access.readJournal(open, (segments) => {
+      if (segments !== undefined) return this.#askServers(open, segments.map(fromBase64), onFound);
+      // Its parts are deleted when the call ends. If it has not, they are damaged, and the call can still be abandoned.
+      this.access.read(() =>
+        this.access.entry.open?.id === open.id ? this.#askServers(open, undefined, onFound) : this.decide(),
+      );
+    });
+  }
+
+  #askServers(
+    open: OpenCall | undefined,
+    journal: Uint8Array[] | undefined,
+    onFound: (call: Inspection | undefined) => void,
+  ): void {
     const { method, page } = this.order;
     const { listed, abandonable } = this.home.parts.pageMethods ?? {};
-    const journal = open?.journal.map(fromBase64);
     const input = method === unfinishedMethod ? journal?.[0] : undefined;
     this.ask({ method, input, named: this.#checkHead }, ({ result }) => {
       const call = open && (result as OpenedCall | undefined);

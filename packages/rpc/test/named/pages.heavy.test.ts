@@ -257,7 +257,7 @@ describe('Stop', () => {
 
 describe('abandoning', () => {
   test('ends a running call before its next step', async () => {
-    const { open, hold, steps } = chatSite();
+    const { open, hold, steps } = chatSite(4, { abandonable: ['pay'] });
     const charge = hold('charge');
     const paid = open().pay('one').catch(verdictOf);
     await charge.started;
@@ -288,6 +288,7 @@ describe('abandoning', () => {
 
   test('passes the hooks under the name of the method too', async () => {
     const { open, hold } = chatSite(2, {
+      abandonable: ['pay'],
       owner: () => 'team',
       around(call, next) {
         if (call.method === 'pay' && call.meta['http.authorization'] !== 'ann')
