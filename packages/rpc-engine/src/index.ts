@@ -1,3 +1,4 @@
+export { stepFields } from './audit-log.ts';
 export { callFailures, diverged, failureOf } from './call-failures.ts';
 export type { CallFailure } from './call-failures.ts';
 export { callMessage, maxJournalBytes, readReply, renewalOf } from './call-messages.ts';
@@ -37,8 +38,9 @@ export {
   sessionIdMeta,
   unfinishedMethod,
 } from './named/named-protocol.ts';
+export type { StartedStep } from './named/named-protocol.ts';
 export { closeCalls, NamedSession } from './named/named-session.ts';
-export { callCountOf } from './named/session-entry.ts';
+export { callCountOf, maxConfirmationMs } from './named/session-entry.ts';
 export type { CallCount } from './named/session-entry.ts';
 export type { StoreCall } from './named/store-call.ts';
 export { StoreGate } from './named/store-gate.ts';
@@ -60,5 +62,13 @@ export type { CallMeter, CallServerOptions, JournalCiphers } from './server/serv
 export type { StateSealing } from './server/state-cookies.ts';
 export { isStopFailure, needsDeparture } from './stopping.ts';
 export { maxDepth as maxValueDepth } from './value-writer.ts';
-export { decodeText, encodeValue, maxValueBytes, sortedForm, textOfValue, withinLimit } from './values.ts';
+export {
+  decodeText,
+  encodeValue,
+  exactTextOf,
+  maxValueBytes,
+  sortedForm,
+  textOfValue,
+  withinLimit,
+} from './values.ts';
 export type { EncodedValue } from './values.ts';

@@ -19,7 +19,7 @@ import type {
 import { StateKeys, digest } from '../server/state-keys.ts';
 import { journalCiphers } from '../steps/journal-ciphers.ts';
 import { Callers } from './callers.ts';
-import { handlerChecks } from './handler-options.ts';
+import { handlerChecks, pageMethodsOf } from './handler-options.ts';
 import type { HandlerOptions } from './handler-options.ts';
 import { localClient } from './local-pool.ts';
 import { readOrigin } from './origins.ts';
@@ -95,6 +95,7 @@ function routeOf(handlers: object, options: Given<HandlerOptions<object, unknown
   const host = backgroundContext(options).run(() => new NodeHost(log));
   const service = new Handlers(name, handlers, options, log);
   if (store !== undefined) checkFitsStore(service);
+  const pageMethods = pageMethodsOf(service.methods, options);
   rejectEmptyKeyVariable(options);
   const keys = new StateKeys(name, options);
   const ciphers = journalCiphers(name, () => keys.keys.map(({ bytes }) => bytes));
@@ -110,7 +111,7 @@ function routeOf(handlers: object, options: Given<HandlerOptions<object, unknown
     sealing: service.newState && keys,
     isRelayDraining: (): boolean => drain.hasBegun,
   });
-  const holder = store && holderPartsOf(client, name, store);
+  const holder = store && { ...holderPartsOf(client, name, store), pageMethods };
   const relay = new PageRelay(options, holder);
   // A drain moves the calls of pages to other instances, so it needs those of server code apart.
   const ownCalls = new Set<ClosableCall>();

@@ -30,6 +30,10 @@ describe('an unfinished call', () => {
         isRunning: false,
         isStopped: false,
         ageMs: expect.any(Number) as number,
+        steps: [
+          { name: 'charge', key: runs[0]?.key },
+          { name: 'ship', key: runs[1]?.key },
+        ],
       },
     ]);
     expect(await failureOf(open().add('milk'))).toEqual(['unfinished', false]);
