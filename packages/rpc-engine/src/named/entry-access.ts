@@ -222,9 +222,11 @@ export class EntryAccess {
   /** Removes the entries that only the earlier snapshots need. Any that stay are unreadable, since the journal's secret is gone. */
   #removeUnused(earlier: readonly Snapshot[], onEnd: () => void): void {
     const { entry, callEntry } = this.#snapshot;
+    // A repeat continues the parts under another id, so their first writer tells one journal from another.
+    const [firstWriter] = entry.open?.parts?.[0] ?? [];
     const names = earlier.flatMap(({ entry: { open }, callEntry: used }) => [
       ...(used === undefined || used.name === callEntry?.name ? [] : [used.name]),
-      ...(open?.id === entry.open?.id ? [] : namesOfParts(open?.parts)),
+      ...(open?.parts?.[0]?.[0] === firstWriter ? [] : namesOfParts(open?.parts)),
     ]);
     if (names.length === 0) return onEnd();
     const goOn = (): void => {
