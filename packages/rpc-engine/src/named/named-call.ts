@@ -182,6 +182,11 @@ export class NamedCall extends DecidingCall implements RunOwner {
 
   // What its run says.
 
+  onFirstStep(): void {
+    // The request has crossed the cancellation. With a claim, the call would be stored as stopped, and nothing would finish it.
+    if (this.isCancelled && !this.isStream && !this.isUnfinished) this.fail(callFailures.withdrawn);
+  }
+
   onStream(): void {
     if (this.isStream) return;
     this.isStream = true;

@@ -56,6 +56,8 @@ export interface RunOwner extends Writer, Pick<StoreCall, 'order' | 'observer' |
   readonly isHandedOver: boolean;
   /** The run is about to change the state. @returns false if another change in this holder goes first */
   joinWriters(): boolean;
+  /** The handler asks for its first step, which has not started. */
+  onFirstStep(): void;
   onStream(): void;
   /** All steps and parts before the item are stored. */
   onItem(value: unknown, position: CallPosition): void;
@@ -190,6 +192,7 @@ export class NamedRun implements CallObserver {
     if (opens === 'new') this.#itemsBeforeSteps = this.pending.position.items;
     if (opens === 'new' && this.#isAheadOfReader) this.onAwaitsReader();
     if ((this.pending.journal?.segments.length ?? 0) > this.#storedSegments) this.#writeWithin(batchMs);
+    if (opens === 'new') this.#owner.onFirstStep();
   }
 
   /** A page's Stop learns from the store what it meets. */
