@@ -14,7 +14,12 @@ export const countedItems = 4;
 /** The user whose calls the application's `owner` turns down. Any other one can own a session. */
 export const blockedUser = 'mallory';
 
-function ownerOf({ meta }: Call): string | undefined {
+/** A handler gets the `meta` of its first caller, and `owner` that of the present one. */
+const holders = new WeakMap<Call, string | undefined>();
+
+function ownerOf(call: Call): string | undefined {
+  const { meta } = call;
+  holders.set(call, meta['holder']);
   const user = meta['user'] ?? meta['http.authorization'];
   return user === blockedUser ? undefined : user;
 }
@@ -34,7 +39,7 @@ function ledgerClass(books: Books, process: VirtualProcess, isNewer: boolean): o
     if (books.draw.chance(0.4)) await process.sleep(books.draw.small(1, books.strikes(0.1) ? 7_000 : 100, 3));
   };
   const interpreterOf = (job: Job, call: Call): Interpreter => {
-    const holder = call.meta['holder'] ?? process.address;
+    const holder = holders.get(call) ?? process.address;
     return new Interpreter(new CheckedSteps({ books, process, holder, job, call }), { total: 0 });
   };
   const noted = (job: Job, thrown: unknown): unknown => {

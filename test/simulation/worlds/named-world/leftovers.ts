@@ -48,7 +48,8 @@ export class Leftovers {
   check(): void {
     const needed = [...this.#needs.values()].flat();
     for (const [name, { process, atMs }] of this.#duties) {
-      if (isGone(this.#entries, name) || needed.includes(name)) continue;
+      const hasData = this.#entries.get(name)?.value.includes('"journal"') === true;
+      if (!hasData || needed.includes(name)) continue;
       this.#books.count('leftovers');
       if (this.#mishapsAtMs.get(process)?.some((mishapMs) => Math.abs(mishapMs - atMs) < excuseMs) !== true)
         this.#books.violation(

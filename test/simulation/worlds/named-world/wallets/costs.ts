@@ -14,8 +14,10 @@ const peakCalls = 250;
 const maxOpenOperations = 128;
 /** A call that begins this long after a stall or a peak succeeds within its default timeout. */
 const recoveryMs = 3_000;
-/** What a step adds besides its result, and what a call adds besides its steps: names, times, seals and leases. */
-const overheadBytes = { step: 300, call: 2_000 };
+/** What a step adds besides its result: its name, times and seals. */
+const stepOverheadBytes = 300;
+/** A short call writes its whole entry with each step, which saves operations. */
+const shortCallBytes = 32_768;
 
 export function newSoloOrder(ledger: Ledger, method: Order['method'], input: Partial<Order['input']>): Order {
   return ledger.newOrder({ wallet: `${soloPrefix}${ledger.orders.length}`, method, hasKey: false }, input);
@@ -68,13 +70,13 @@ export async function checkWrittenBytes(
   const size = { steps: draw.small(1, 100, 2), receiptBytes: draw.oneOf(10, 300, 2_000) };
   const order = newSoloOrder(ledger, draw.oneOf('pay', 'ask'), size);
   const startBytes = store.sentBytes;
-  await person.session(order.wallet).call('annotate', draw.oneOf(0, 1_000, 10_000, 100_000));
+  await person.session(order.wallet).call('annotate', draw.oneOf(0, 1_000, 4_000, 10_000, 100_000));
   const stateBytes = store.sentBytes - startBytes;
   const error = await person.deliver(order, 'patient');
   if (error !== undefined) throw error;
   const writtenBytes = store.sentBytes - startBytes - stateBytes;
-  const changedBytes = size.steps * (size.receiptBytes + overheadBytes.step) + overheadBytes.call;
-  if (writtenBytes > 5 * changedBytes + 2 * stateBytes)
+  const changedBytes = size.steps * (size.receiptBytes + stepOverheadBytes);
+  if (writtenBytes > 5 * changedBytes + 2 * stateBytes + shortCallBytes)
     ledger.violation(
       'writes-grow-with-the-work',
       order,

@@ -43,6 +43,7 @@ export interface Order {
 
 /** What the log says of an abandoned call. Of many steps, it has the first and the last keys. */
 interface Report {
+  readonly key: string;
   readonly stepKeys: string;
   readonly stepCount: number;
 }
@@ -109,7 +110,7 @@ export class Ledger {
   }
 
   onReport(report: object | undefined): void {
-    this.#reports.push({ stepKeys: '', stepCount: 0, ...report });
+    this.#reports.push({ key: '', stepKeys: '', stepCount: 0, ...report });
   }
 
   /** Needs the last statement of each wallet. */
@@ -148,7 +149,10 @@ export class Ledger {
     }
     const keys = [...payments.keys()];
     const reports = this.#reports.filter(({ stepKeys }) => keys.some((key) => stepKeys.includes(key)));
-    const accounted = reports.reduce((sum, { stepCount }) => sum + stepCount, bookings.length * input.steps);
+    const counts = [...Map.groupBy(reports, ({ key }) => key).values()].map((same) =>
+      Math.max(...same.map(({ stepCount }) => stepCount)),
+    );
+    const accounted = counts.reduce((sum, count) => sum + count, bookings.length * input.steps);
     const paidSteps = new Set(payments.values().map(({ step }) => step)).size;
     if (paidSteps < bookings.length * input.steps) this.violation('balances-match-payments', order, what);
     // An operator whose `abandon` has failed knows that it must look.

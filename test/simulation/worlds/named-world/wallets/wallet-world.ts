@@ -28,7 +28,8 @@ export class WalletWorld {
     const { draw } = (this.#books = books);
     books.hasFaults = draw.chance(0.75);
     const ledger = (this.#ledger = new Ledger(books));
-    books.onLog = (event, details) => event === 'call abandoned' && ledger.onReport(details);
+    books.onLog = (event, details) =>
+      ['call abandoned', 'call unfinished'].includes(event) && ledger.onReport(details);
     this.#store = new FaultyStore(books);
     this.#deployment = new Deployment(books, this.#store, walletApplication(books, ledger), registrar);
     this.#stage = new Stage(books, this.#store, this.#deployment);
