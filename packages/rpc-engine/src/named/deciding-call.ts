@@ -107,11 +107,12 @@ export abstract class DecidingCall extends StoreCall implements Writer, QueuedWr
     return typeof this.interruption === 'object';
   }
 
-  /** A page that resumes a call shows the result to its user. In Node, it may be a scheduled job that resumes it. */
+  /** A page that reads a stream to its end shows it to the user, whoever has begun it. */
   get lacksCaller(): boolean {
     const { resumes, isRepeat, finishes } = this.attempt;
-    const isResumed = resumes !== undefined && isRepeat !== true && this.order.page === undefined;
-    return finishes === true || isResumed || (this.isUnattended && !this.isStream);
+    const isResumed = resumes !== undefined && isRepeat !== true;
+    if (!this.isStream) return isResumed || this.isUnattended;
+    return finishes === true || (isResumed && this.order.page === undefined);
   }
 
   onQueueMoved(entry: SessionEntry, isFirst: boolean): void {

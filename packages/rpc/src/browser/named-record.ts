@@ -33,10 +33,13 @@ export function namedRecordOf(
 ): NamedRecord {
   const earlier = session.unfinished;
   const isRepeat = earlier?.method === call.method && earlier.input === call.input && !call.key;
-  if (isResume || !isRepeat) return new NamedRecord(session, call, isResume, ended);
+  if (isResume || !isRepeat) return new NamedRecord(session, call, isResume ? 'resume' : 'call', ended);
   session.unfinished = undefined;
-  return new NamedRecord(session, { ...earlier, isStopped: true }, true, ended);
+  return new NamedRecord(session, { ...earlier, isStopped: true }, 'repeat', ended);
 }
+
+/** `repeat`: a resume by the call's first caller, with the same method and input. */
+type Purpose = 'call' | 'resume' | 'repeat';
 
 /** How far one call of a named session has come. It takes the place of a `CallRecord`. */
 export class NamedRecord {
@@ -46,6 +49,7 @@ export class NamedRecord {
   isUnfinished: boolean;
   /** The same in all requests. A resume has its own, and names the stored call beside it. */
   readonly #id: string;
+  readonly #purpose: Purpose;
   #storedId: string;
   #position: string | undefined;
   #prefixes: string | undefined;
@@ -59,7 +63,9 @@ export class NamedRecord {
   #catchUps = 0;
 
   /** @param ended fires when the application is through with the call */
-  constructor(session: NamedHandle, call: StoredCall, isResume: boolean, ended: AbortSignal) {
+  constructor(session: NamedHandle, call: StoredCall, purpose: Purpose, ended: AbortSignal) {
+    const isResume = purpose !== 'call';
+    this.#purpose = purpose;
     this.call = call;
     this.#storedId = call.id;
     this.isUnfinished = isResume;
@@ -67,7 +73,7 @@ export class NamedRecord {
     this.#id = isResume ? randomName() : call.id;
     ended.addEventListener('abort', () => {
       // A Stop may end a stream, and ends the wait of a resume. Any other call goes on.
-      const mayHaveEnded = session.stops.has(this) && (session.stream === this || isResume);
+      const mayHaveEnded = session.stops.has(this) && (session.stream === this || purpose === 'resume');
       if (session.stream === this) session.stream = undefined;
       if (this.isUnfinished && !mayHaveEnded) session.unfinished = { ...call, id: this.#storedId };
     });
@@ -93,6 +99,7 @@ export class NamedRecord {
       hasLostRace: this.#hasLostRace,
       resumes: id === this.#id ? undefined : id,
       resumesStopped: this.call.isStopped,
+      isRepeat: this.#purpose === 'repeat' || undefined,
       stopAfter: stops.has(this) ? earlierRequests : undefined,
       stream: stream && stream.#id,
     };

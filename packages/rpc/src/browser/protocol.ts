@@ -68,6 +68,8 @@ export interface NamedTry {
   readonly resumes?: string | undefined;
   /** The page has seen that call as stopped, and wants it continued all the same. */
   readonly resumesStopped?: boolean | undefined;
+  /** It continues that call because its first caller has repeated it. */
+  readonly isRepeat?: boolean | undefined;
   /** Defined if the request stops the call at `position`: the number of earlier requests. Its result says whether the call has committed. */
   readonly stopAfter?: number | undefined;
   /** The `id` of a stream with steps that the page is reading. A change does not wait for that, since its reader may wait for the change. */

@@ -21,14 +21,14 @@ export interface Store {
   /**
    * Compare-and-set: writes the entry only if the stored one has `expectedTag`, in one atomic operation.
    * @param expectedTag is '' if there must be no entry yet
-   * @param facts `isUnfinished` is true if the entry is a session with an unfinished call. Store it for `listUnfinished`.
+   * @param facts is always given. `isUnfinished` is true if the entry is a session with an unfinished call. Store it for `listUnfinished`.
    * @returns whether it has written. If that is unknown, it must throw.
    */
   set(
     name: string,
     entry: StoreEntry,
     expectedTag: string,
-    facts: { readonly isUnfinished: boolean },
+    facts?: { readonly isUnfinished: boolean },
   ): Promise<boolean>;
   /** Removes a part of a journal once its call has ended. Without this method, an entry without data stays in its place. */
   delete?(name: string): Promise<unknown>;

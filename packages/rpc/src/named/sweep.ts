@@ -1,5 +1,6 @@
 import { ErrorCode } from '@rserpool/pool';
 import { checkOptions, waitFor } from '@rserpool/pool/internal';
+import { finishMethod } from '@rserpool/rpc-engine';
 import { messageOf } from '@rserpool/runtime';
 import { invalid } from '../calls/entry-options.ts';
 import { type CallOptions, callChecks } from '../client/call-options.ts';
@@ -10,7 +11,7 @@ const concurrentSessions = 8;
 
 /**
  * Finishes the unfinished calls of a pool's named sessions, in one pass over the store's `listUnfinished`. It skips calls that are still
- * running or need a decision, such as a stopped stream. Several processes may sweep at once. Hooks see this as the method `$finish`.
+ * running or need a decision, such as a stopped stream. Several processes may sweep at once. Hooks see `$unfinished`, and then the call.
  * @param holder a client or a `handler` with a `store`
  * @param options `meta` must identify a caller that the hooks and `owner` admit. `timeoutMs` applies to the list, and to each session.
  * @returns the ids of the sessions whose calls it has finished, and those that have failed, each of which is also logged
@@ -46,7 +47,7 @@ export async function sweep(
     for (const name of remaining) {
       const id = name.slice(prefix.length);
       try {
-        if ((await methodsOf(id).call('$finish', undefined, given)) === true) result.finished.push(id);
+        if ((await methodsOf(id).call(finishMethod, undefined, given)) === true) result.finished.push(id);
       } catch (error) {
         result.failed.push({ id, error: error as Error });
         pool.host.log('warn', 'sweep failed', { text: messageOf(error), pool: pool.name, session: id });

@@ -239,25 +239,13 @@ export class NamedRelayedCall implements CallObserver, FrameSource, RelayedRun {
     };
   }
 
-  #tryOf({
-    earlierCalls,
-    sinceMs,
-    hasLostRace,
-    resumes,
-    resumesStopped,
-    stopAfter,
-    stream,
-  }: NamedTry): CallTry {
+  #tryOf({ stopAfter, stream, ...named }: NamedTry): CallTry {
     const { id, tries } = this.#parts.request;
     const { items, checksum, resume, leftAt } = this.#position;
     return {
+      ...named,
       caller: callerOf(id),
       tries: stopAfter ?? tries,
-      earlierCalls,
-      sinceMs,
-      hasLostRace,
-      resumes,
-      resumesStopped,
       position: {
         attempts: tries,
         items,

@@ -151,7 +151,18 @@ function knownOfNamed(named: NamedTry): NamedTry {
   // Such a request is answered before the hooks. A stranger must not find the session's count by trying numbers.
   const earlierCalls = sinceMs === undefined ? { count: 0 } : { entryId, count };
   const [hasLostRace, resumesStopped] = [named.hasLostRace === true, named.resumesStopped === true];
-  return { session, earlierCalls, sinceMs, hasLostRace, resumes, resumesStopped, stopAfter, stream };
+  const isRepeat = named.isRepeat === true;
+  return {
+    session,
+    earlierCalls,
+    sinceMs,
+    hasLostRace,
+    resumes,
+    resumesStopped,
+    isRepeat,
+    stopAfter,
+    stream,
+  };
 }
 
 /** An input beyond a limit fails its call, whereas a malformed one fails the request. */

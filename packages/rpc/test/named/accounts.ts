@@ -30,6 +30,26 @@ export async function accountPool(options: ServerOptions = {}) {
       this.orders.push(order);
       return `paid ${order}`;
     }
+    async *payAloud(order: string, call: Call): AsyncGenerator<string> {
+      yield await this.pay(order, call);
+    }
+    /** Changes nothing if it is too large. */
+    take(count: number): string[] | 'refused' {
+      return count > this.orders.length ? 'refused' : this.orders.splice(0, count);
+    }
+    async collect(steps: number, call: Call): Promise<number> {
+      let length = 0;
+      for (let index = 0; index < steps; index++) {
+        const text = await call.step(`part ${index}`, async (step) => {
+          runs.push({ step: `part ${index}`, key: step.key });
+          await during[`part ${index}`]?.(step);
+          return 'x'.repeat(2_000);
+        });
+        length += text.length;
+      }
+      this.orders.push(`collected ${length}`);
+      return length;
+    }
     async *count(to: number): AsyncGenerator<number> {
       for (let number = 1; number <= to; number++)
         yield await Promise.resolve(this.orders.push(String(number)));

@@ -140,7 +140,7 @@ export function chatSite(count = 4, more: Partial<HandlerOptions<object, unknown
     setMaxListeners(0, death.signal);
     const own: Store = {
       get: (name) => (death.signal.aborted ? never : store.get(name)),
-      set: (...write) => (death.signal.aborted ? never : store.set(...write)),
+      set: (name, entry, tag) => (death.signal.aborted ? never : store.set(name, entry, tag)),
     };
     const route = handler(Chat as object, {
       pool: 'chats',

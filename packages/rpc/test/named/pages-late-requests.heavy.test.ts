@@ -1,9 +1,9 @@
 // A retry may be answered without a change. The request before it must not take effect afterwards.
 import { deferred } from '@rserpool/pool/internal';
 import { until } from '@rserpool/testkit/until';
-import { type CallError, unfinished } from 'rserpool/rpc/browser';
+import { unfinished } from 'rserpool/rpc/browser';
 import { expect, test } from 'vitest';
-import { verdictOf } from '../steps/stop-support.ts';
+import { readAll, verdictOf } from '../steps/stop-support.ts';
 import { itemsOf } from '../web-app.ts';
 import { chatSite } from './chat-site.ts';
 
@@ -149,24 +149,21 @@ test('a late request does not finish a call that its retry has left unfinished',
   expect([await chat.read(), site.steps()]).toEqual([[], ['quote', 'charge']]);
 });
 
-test('a late request does not resume a stopped call after its retry was refused', async () => {
+test('a late request does not resume a stopped stream after its retry was refused', async () => {
   const site = chatSite();
-  const held = site.hold('charge');
+  const held = site.hold('refund');
   const stop = new AbortController();
-  const paid = site
-    .open()
-    .pay('one', { signal: stop.signal })
-    .catch((thrown: unknown) => (thrown as CallError).done);
+  const read = readAll(site.open().ask(0, { signal: stop.signal }));
   await held.started;
   stop.abort();
   await until(() => site.store.written.some((value) => value.includes('"isStopped":true')));
   held.end();
-  await paid;
+  await read;
   const chat = site.open();
   const open = await unfinished(chat);
   const arrive = delayNextRequest(site);
-  expect(await Promise.resolve(open?.resume()).catch(verdictOf)).toBe('unfinished, unfinished');
+  expect(open && (await readAll(open.resume()))).toEqual(['unfinished, unfinished']);
   await arrive();
-  expect([await chat.read(), site.steps()]).toEqual([[], ['quote', 'charge']]);
-  expect(await open?.resume()).toBe(1);
+  expect([await chat.read(), site.steps()]).toEqual([[], ['refund']]);
+  expect(open && (await readAll(open.resume()))).toEqual([expect.stringMatching(/^refund: /)]);
 });

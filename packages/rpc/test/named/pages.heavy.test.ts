@@ -78,7 +78,7 @@ test.each(['eve', undefined])('%s learns nothing of the session, and causes no w
   const paid = chat.pay('secret', { signal: stop.signal }).catch(verdictOf);
   await charge.started;
   stop.abort();
-  expect([await paid, (await unfinished(chat))?.isStopped]).toEqual(['aborted, unfinished', true]);
+  expect([await paid, (await unfinished(chat))?.isRunning]).toEqual(['aborted, unfinished', true]);
   await tryAll();
   expect(steps()).toEqual(['quote', 'charge']);
 });
@@ -225,15 +225,15 @@ describe('Stop', () => {
 
   test('arrives although the page closes the session at once', async () => {
     const { open, hold, steps } = chatSite();
-    const [chat, charge, stop] = [open(), hold('charge'), new AbortController()];
-    const paid = chat.pay('one', { signal: stop.signal }).catch(verdictOf);
-    const { signal } = await charge.started;
+    const [chat, refund, stop] = [open(), hold('refund'), new AbortController()];
+    const read = readAll(chat.ask(0, { signal: stop.signal }));
+    const { signal } = await refund.started;
     stop.abort();
     await chat.close();
     await until(() => signal.aborted);
     const found = await unfinished(open());
-    expect([await paid, found?.isStopped, found?.isRunning]).toEqual(['aborted, unfinished', true, false]);
-    expect([await found?.resume(), steps()]).toEqual([1, ['quote', 'charge', 'charge', 'mail']]);
+    expect([await read, found?.isStopped, found?.isRunning]).toEqual([[expect.stringMatching(/^aborted/)], true, false]);
+    expect([found && (await readAll(found.resume())).length, steps()]).toEqual([1, ['refund', 'refund']]);
   });
 
   test("that has been rejected on its way is delivered by the session's next call", async () => {
@@ -243,12 +243,12 @@ describe('Stop', () => {
       if (login.user === '') throw new Error('the token cannot be refreshed');
       return { authorization: login.user };
     };
-    const [chat, charge, stop] = [site.open('ann', { headers }), site.hold('charge'), new AbortController()];
-    const paid = failureOf(chat.pay('one', { signal: stop.signal }));
-    await charge.started;
+    const [chat, refund, stop] = [site.open('ann', { headers }), site.hold('refund'), new AbortController()];
+    const read = readAll(chat.ask(0, { signal: stop.signal }));
+    await refund.started;
     login.user = '';
     stop.abort();
-    await paid;
+    await read;
     expect((await unfinished(site.open()))?.isRunning).toBe(true);
     login.user = 'ann';
     expect((await unfinished(chat))?.isStopped).toBe(true);

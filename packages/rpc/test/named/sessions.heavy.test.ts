@@ -43,11 +43,13 @@ describe('a named session', () => {
     expect([await failure, await orders]).toEqual([['aborted', true], ['a']]);
   });
 
-  test('keeps a random default from its first read on', async () => {
+  test('is not begun by a read, even if a default varies', async () => {
     const { newClient } = await servedPool(Ticket);
     const store = new MemoryStore();
-    const read = (): Promise<string> => newClient({ store }).session({ id: 't' }).read();
-    expect(new Set([...(await Promise.all([read(), read(), read()])), await read()]).size).toBe(1);
+    const ticket = newClient({ store }).session({ id: 't' });
+    await ticket.read();
+    expect(store.written).toEqual([]);
+    expect(await ticket.read(undefined, { key: 'open' })).toBe(await ticket.read());
   });
 
   test('stores a stream without steps once, and the parts of a source in batches', async () => {
@@ -88,7 +90,7 @@ describe('a named session', () => {
     expect([runs.length, (await account.read()).length]).toEqual([2, 99]);
   });
 
-  test('has idempotency keys of its own for a given key, also after a deletion, but not after abandoning', async () => {
+  test('has idempotency keys of its own for a given key, and keeps them after abandoning', async () => {
     const { open, keysOf, during } = await accountPool();
     const account = open();
     during['ship'] = () => Promise.reject(new Error('down'));
@@ -98,9 +100,7 @@ describe('a named session', () => {
     await account.pay('tea', { key: 'May' });
     expect(keysOf('tea charge')).toBe(1);
     await open({}, 'a2').pay('tea', { key: 'May' });
-    await account.forget();
-    await account.pay('tea', { key: 'May' });
-    expect(keysOf('tea charge')).toBe(3);
+    expect(keysOf('tea charge')).toBe(2);
   });
 
   test('works under testPool', async () => {
@@ -233,7 +233,7 @@ describe('the store', () => {
   test.each([
     ['get', () => Promise.resolve({ tag: 't', value: { parsed: true } }), "'get' must return", false],
     ['get', () => Promise.resolve({ tag: 't', value: '{"version":1' }), 'is damaged', false],
-    ['get', () => Promise.resolve({ tag: 't', value: '{"version":2}' }), 'newer release', false],
+    ['get', () => Promise.resolve({ tag: 't', value: '{"version":3}' }), 'newer release', false],
     ['set', () => Promise.resolve('OK'), "'set' must be a compare-and-set", undefined],
   ])('fails a call clearly if its %s is wrong (%#)', async (name, operation, text, done) => {
     const { open, store } = await accountPool();

@@ -1,7 +1,7 @@
 import { deferred } from '@rserpool/pool/internal';
 import { abandon, CallError, resealSession, unfinished } from 'rserpool/rpc';
 import { describe, expect, test } from 'vitest';
-import { failureOf, key } from '../calls-world.ts';
+import { key } from '../calls-world.ts';
 import { HeldStep, readAll, until, verdictOf } from '../steps/stop-support.ts';
 import { accountPool, as } from './accounts.ts';
 import type { MemoryStore } from './memory-store.ts';
@@ -32,7 +32,6 @@ describe('an unfinished call', () => {
         ageMs: expect.any(Number) as number,
       },
     ]);
-    expect(await failureOf(open().add('milk'))).toEqual(['unfinished', false]);
     expect([await found?.resume(), await found?.resume()]).toEqual(['paid tea', 'paid tea']);
     expect([runs.length, keysOf('tea ship'), await open().read()]).toEqual([3, 1, ['tea']]);
     expect(await unfinished(open())).toBeUndefined();
@@ -64,12 +63,12 @@ describe('an unfinished call', () => {
     expect([await account.pay('tea'), keysOf('tea charge')]).toEqual(['paid tea', 2]);
   });
 
-  test('is known as stopped although its client was closed at once', async () => {
+  test('is not stopped by a signal, even if its client is closed at once', async () => {
     const { open, verdict } = await interrupted('stop');
     const found = await unfinished(open());
     expect([verdict, found?.isStopped, await found?.resume()]).toEqual([
       'aborted, unfinished',
-      true,
+      false,
       'paid tea',
     ]);
   });
@@ -84,18 +83,19 @@ describe('an unfinished call', () => {
     expect([found?.isStopped, await found?.resume(), runs.length]).toEqual([true, `paid ${large}`, 2]);
   });
 
-  test('is not resumed by a holder that has not seen its Stop', async () => {
+  test('that is a stream is continued after its Stop only by one who has seen that', async () => {
     const { open, during, runs } = await accountPool();
     const [charge, stop, account] = [new HeldStep(), new AbortController(), open()];
     during['charge'] = charge.run as never;
-    const paying = account.pay('tea', { signal: stop.signal }).catch(verdictOf);
+    const paying = readAll(account.payAloud('tea', { signal: stop.signal }));
     await charge.started();
     const found = await unfinished(open());
     stop.abort();
     charge.end();
     await paying;
     await account.close();
-    expect([await found?.resume().catch(verdictOf), runs.length]).toEqual(['unfinished, unfinished', 1]);
+    expect(found && (await readAll(found.resume()))).toEqual(['unfinished, unfinished']);
+    expect([await open().add('milk').catch(verdictOf), runs.length]).toEqual(['unfinished', 1]);
   });
 
   test('that was stopped cleanly gives a later resume an error, and not a part of its items', async () => {
