@@ -11,7 +11,14 @@ import type { EntryChange } from './entry-access.ts';
 import { entryAfter } from './move-writes.ts';
 import { callKeyOf, findMovedKey } from './moved-keys.ts';
 import type { CallKey } from './moved-keys.ts';
-import { blockedIn, journalIsGone, leftInConflict, outcomeOf, refusedMove } from './named-failures.ts';
+import {
+  blockedIn,
+  isBlocked,
+  journalIsGone,
+  leftInConflict,
+  outcomeOf,
+  refusedMove,
+} from './named-failures.ts';
 import { finishMethod } from './named-protocol.ts';
 import type { OpenedAnswer, Verdict } from './named-protocol.ts';
 import { endOf, nextMove } from './next-move.ts';
@@ -199,8 +206,7 @@ export abstract class DecidingCall extends StoreCall implements Writer, QueuedWr
     if (verdict === 'repeats' && !this.#isBehindOwnStream(open)) {
       this.#repeats = open.id;
       this.startOver();
-    } else if ('failure' in outcome && outcome.failure.code === callFailures.unfinished)
-      this.#onBlocked(open, outcome);
+    } else if ('failure' in outcome && isBlocked(outcome.failure)) this.#onBlocked(open, outcome);
     else this.end(outcome);
   }
 

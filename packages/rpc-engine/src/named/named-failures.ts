@@ -56,9 +56,17 @@ export function blockedIn(
       'the session has an unfinished call, so other calls can only read its state. Retry later.';
     return { code: failure.code, message };
   }
+  if (failure.code === callFailures.stateTooLarge) return { ...failure, data: { method } };
   const attempt = cause === undefined ? '' : ` Finishing it has failed with '${cause.code}'.`;
   const message = `the session's call of '${method}' is unfinished, so other calls can only read the state of '${sessionId}'.${attempt} Retry later, or find that call with 'unfinished(session)'.`;
   return { ...failure, message, data: { method } };
+}
+
+/** Whether a change has failed because of the session's unfinished call, which may have overflowed. */
+export function isBlocked({ code, data }: CallFailure): boolean {
+  return (
+    code === callFailures.unfinished || (code === callFailures.stateTooLarge && 'method' in Object(data))
+  );
 }
 
 export function repeatsUnclaimed(method: string): CallFailure {

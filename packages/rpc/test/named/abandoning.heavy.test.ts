@@ -69,6 +69,15 @@ test('for a page, a call of a method that its handler does not list does not exi
   expect(await page.unfinished(office.open())).toEqual({ method: 'pay', input: 'under review' });
 });
 
+test("an overflowed call of an unlisted method stays hidden in a page's error", async () => {
+  const office = chatSite(1, { maxStateBytes: 1_000 });
+  await errorOf(office.open().pay('under review'.padEnd(1_200)));
+  const shop = chatSite(1, { methods: ['add'], store: office.store, maxStateBytes: 1_000 });
+
+  expect((await errorOf(shop.open().add('tea'))).code).toBe('state-too-large');
+  expect(shop.traffic.received).not.toMatch(/pay|under review/);
+});
+
 test("the option 'abandonable' needs a store, and names listed methods", () => {
   class Chat {
     ask(): number {

@@ -1,0 +1,83 @@
+// A call that a later change finishes sees nothing of that change's caller.
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { type Call, type ServerHook, unfinished } from 'rserpool/rpc';
+import { expect, onTestFinished, test } from 'vitest';
+import { all, recordingLog, servedPool } from '../calls-world.ts';
+import { errorOf, unavailable } from '../step-support.ts';
+import { as } from './accounts.ts';
+import { MemoryStore } from './memory-store.ts';
+
+class Database {
+  readonly name = 'orders';
+}
+
+interface HookedCall extends Call {
+  readonly customer: { name: string };
+  readonly row: Database;
+  readonly db: Database;
+}
+
+/** Ann's call fails in its first step. `read` runs in the second. */
+async function interrupted(method: 'order' | 'stream', read: (call: HookedCall, login?: string) => unknown) {
+  const login = new AsyncLocalStorage<string>();
+  onTestFinished(() => login.disable());
+  const db = new Database();
+  const shipped: unknown[] = [];
+  let charges = 0;
+  class Cart {
+    notes = 0;
+    async order(_: undefined, call: Call): Promise<void> {
+      await call.step('charge', () => (charges++ === 0 ? unavailable() : 1));
+      shipped.push(await call.step('ship', () => read(call as HookedCall, login.getStore())));
+    }
+    async *stream(_: undefined, call: Call): AsyncGenerator<number> {
+      yield 1;
+      await this.order(undefined, call);
+    }
+    note(): number {
+      return ++this.notes;
+    }
+  }
+  const around: ServerHook = (call, next) => {
+    const name = call.meta['user'] ?? '';
+    Object.assign(call, { customer: { name }, row: Object.assign(new Database(), { name }), db });
+    return login.run(name, next);
+  };
+  const { log, logged } = recordingLog();
+  const { newClient } = await servedPool(Cart, { around, context: { db }, log });
+  const store = new MemoryStore();
+  const open = (user: string) => newClient({ store, ...as(user) }).session({ id: 'c1' });
+  await errorOf(method === 'order' ? open('ann').order() : all(open('ann').stream()));
+  return { open, shipped, logged };
+}
+
+test.each(['order', 'stream'] as const)(
+  "'%s' gets its first caller, the context's resources, and no login",
+  async (method) => {
+    const { open, shipped } = await interrupted(method, (call, login) => [
+      call.customer.name,
+      call.meta['user'],
+      call.db.name,
+      login,
+    ]);
+    expect(await open('office').note()).toBe(1);
+    expect(shipped).toEqual([['ann', 'ann', 'orders', undefined]]);
+  },
+);
+
+test('a call that reads an unrecorded member stays unfinished, even if its step catches the error', async () => {
+  const { open, shipped, logged } = await interrupted('order', (call) => {
+    try {
+      return call.row.name;
+    } catch {
+      return 'nobody';
+    }
+  });
+  expect((await errorOf(open('office').note())).code).toBe('unfinished');
+  expect(logged('caller unavailable')).toMatchObject([
+    { text: expect.stringContaining("'call.row'") as unknown },
+  ]);
+
+  await (await unfinished(open('ann')))?.resume();
+  expect(shipped).toEqual(['ann']);
+});
