@@ -11,7 +11,14 @@ import type { EntryChange } from './entry-access.ts';
 import { entryAfter } from './move-writes.ts';
 import { callKeyOf, findMovedKey } from './moved-keys.ts';
 import type { CallKey } from './moved-keys.ts';
-import { blockedIn, journalIsGone, leftInConflict, outcomeOf, refusedMove } from './named-failures.ts';
+import {
+  blockedIn,
+  isBlocked,
+  journalIsGone,
+  leftInConflict,
+  outcomeOf,
+  refusedMove,
+} from './named-failures.ts';
 import { finishMethod } from './named-protocol.ts';
 import type { OpenedAnswer, Verdict } from './named-protocol.ts';
 import { endOf, nextMove } from './next-move.ts';
@@ -107,11 +114,12 @@ export abstract class DecidingCall extends StoreCall implements Writer, QueuedWr
     return typeof this.interruption === 'object';
   }
 
-  /** A page that resumes a call shows the result to its user. In Node, it may be a scheduled job that resumes it. */
+  /** A page that reads a stream to its end shows it to the user, whoever has begun it. */
   get lacksCaller(): boolean {
     const { resumes, isRepeat, finishes } = this.attempt;
-    const isResumed = resumes !== undefined && isRepeat !== true && this.order.page === undefined;
-    return finishes === true || isResumed || (this.isUnattended && !this.isStream);
+    const isResumed = resumes !== undefined && isRepeat !== true;
+    if (!this.isStream) return isResumed || this.isUnattended;
+    return finishes === true || (isResumed && this.order.page === undefined);
   }
 
   onQueueMoved(entry: SessionEntry, isFirst: boolean): void {
@@ -199,8 +207,7 @@ export abstract class DecidingCall extends StoreCall implements Writer, QueuedWr
     if (verdict === 'repeats' && !this.#isBehindOwnStream(open)) {
       this.#repeats = open.id;
       this.startOver();
-    } else if ('failure' in outcome && outcome.failure.code === callFailures.unfinished)
-      this.#onBlocked(open, outcome);
+    } else if ('failure' in outcome && isBlocked(outcome.failure)) this.#onBlocked(open, outcome);
     else this.end(outcome);
   }
 
