@@ -8,8 +8,8 @@ import type { OpenCall, SessionEntry } from './session-entry.ts';
 import { unlessFailed } from './store-operations.ts';
 import type { OnResult } from './store-operations.ts';
 
-/** Up to these limits, writing the whole entry again costs less than the three operations for a call entry. */
-const shortCall = { maxLength: 16_384, maxSegments: 8 };
+/** Until a call's writes of the whole entry add up to this length, they cost less than the three operations for a call entry. */
+const shortCallLength = 16_384;
 /** A call entry that nothing has been written to. The session's entry then has the call. */
 const unusedValue = encodeSideEntry({});
 
@@ -29,8 +29,8 @@ export const noSnapshot: Snapshot = { entry: noEntry, tag: '', sessionTag: '' };
 
 export function isLongCall({ state, open }: SessionEntry): boolean {
   if (open === undefined) return false;
-  const isLarge = Math.max(state?.length ?? 0, lengthOf(open.journal)) > shortCall.maxLength;
-  return isLarge || open.parts !== undefined || open.journal.length > shortCall.maxSegments;
+  const entryLength = (state?.length ?? 0) + lengthOf(open.journal);
+  return open.parts !== undefined || entryLength * open.journal.length > shortCallLength;
 }
 
 /** @param tag of the write to the session's entry that names it */
