@@ -91,7 +91,8 @@ export class FaultyStore {
     const connections = new Connections(process);
     const open: string[] = [];
     const operate = async <Result>(kind: string, name: string, apply: () => Result): Promise<Result> => {
-      const what = `${kind} of ${name}`;
+      // An operation that the faults have silenced does not count against the calls after them.
+      const what = `${kind} of ${name}${books.phase === 'calm' ? '' : ' during faults'}`;
       if (name.includes(`/${soloPrefix}`) && open.includes(what))
         books.violation(
           'open-operations-are-not-repeated',

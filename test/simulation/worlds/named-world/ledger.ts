@@ -14,12 +14,11 @@ export const countedItems = 4;
 /** The user whose calls the application's `owner` turns down. Any other one can own a session. */
 export const blockedUser = 'mallory';
 
-/** A handler gets the `meta` of its first caller, and `owner` that of the present one. */
-const holders = new WeakMap<Call, string | undefined>();
+/** A handler gets the `meta` of its first caller. `owner` gets that of the present one, just before the handler runs. */
+let presentHolder: string | undefined;
 
-function ownerOf(call: Call): string | undefined {
-  const { meta } = call;
-  holders.set(call, meta['holder']);
+function ownerOf({ meta }: Call): string | undefined {
+  presentHolder = meta['holder'];
   const user = meta['user'] ?? meta['http.authorization'];
   return user === blockedUser ? undefined : user;
 }
@@ -39,7 +38,7 @@ function ledgerClass(books: Books, process: VirtualProcess, isNewer: boolean): o
     if (books.draw.chance(0.4)) await process.sleep(books.draw.small(1, books.strikes(0.1) ? 7_000 : 100, 3));
   };
   const interpreterOf = (job: Job, call: Call): Interpreter => {
-    const holder = holders.get(call) ?? process.address;
+    const holder = presentHolder ?? process.address;
     return new Interpreter(new CheckedSteps({ books, process, holder, job, call }), { total: 0 });
   };
   const noted = (job: Job, thrown: unknown): unknown => {

@@ -35,6 +35,8 @@ export interface Order {
   readonly payments: Map<string, { readonly step: number; readonly user: string }>;
   /** Where the one caller is that may repeat it without a key. */
   repeater?: VirtualProcess;
+  /** When its handler has last come to its end. */
+  returnedAtMs?: number;
   /** What a caller has been told for certain. */
   outcome?: 'booked' | 'refused';
   /** Defined once an operator has begun to abandon it. */

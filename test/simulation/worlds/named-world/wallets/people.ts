@@ -10,6 +10,9 @@ const changeCodes = ['aborted', 'unfinished', 'state-conflict', 'answer-lost', '
 /** For a step that has failed, and a stream that was stopped before its first. */
 const ownCodes = ['failed', 'withdrawn'];
 
+/** An instance hears within this time that a page has left. */
+const noticeMs = 15;
+
 type Mood = 'patient' | 'fickle';
 
 /** How often the people of a world close a wallet and abandon a call. */
@@ -117,7 +120,10 @@ export class Person {
       const error = await this.deliver(order, draw.chance(0.4) ? 'patient' : 'fickle');
       const mayRepeat = order.hasKey || (error?.unfinished === true && order.method !== 'ask');
       if (error === undefined || !mayRepeat || draw.chance(0.2)) return;
+      const leftAtMs = this.#books.nowMs + (this.isPage ? noticeMs : 0);
       await this.process.sleep(draw.small(0, 3_000, 3));
+      // Nothing can tell a holder that an answer will be lost which it stores for a waiting caller. Only a key helps then.
+      if (!order.hasKey && (order.returnedAtMs ?? Infinity) <= leftAtMs) return;
     }
   }
 

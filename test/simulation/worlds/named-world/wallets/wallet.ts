@@ -71,6 +71,7 @@ function walletClass(books: Books, ledger: Ledger, process: VirtualProcess): obj
     async pay(input: OrderInput, call: Call): Promise<string> {
       if (this.adjust(input, call) === 'refused') return 'refused';
       for (let step = 0; step < input.steps; step++) await pay(input, step, call);
+      ledger.orderOf(input).returnedAtMs = books.nowMs;
       return 'booked';
     }
 
