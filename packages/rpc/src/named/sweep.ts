@@ -1,3 +1,4 @@
+import { finishMethod } from '@rserpool/rpc-engine';
 import { ErrorCode } from '@rserpool/pool';
 import { checkOptions, waitFor } from '@rserpool/pool/internal';
 import { messageOf } from '@rserpool/runtime';
@@ -46,7 +47,7 @@ export async function sweep(
     for (const name of remaining) {
       const id = name.slice(prefix.length);
       try {
-        if ((await methodsOf(id).call('$finish', undefined, given)) === true) result.finished.push(id);
+        if ((await methodsOf(id).call(finishMethod, undefined, given)) === true) result.finished.push(id);
       } catch (error) {
         result.failed.push({ id, error: error as Error });
         pool.host.log('warn', 'sweep failed', { text: messageOf(error), pool: pool.name, session: id });

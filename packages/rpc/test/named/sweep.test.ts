@@ -1,5 +1,5 @@
 import { deferred } from '@rserpool/pool/internal';
-import { until } from '@rserpool/testkit';
+import { until } from '@rserpool/testkit/until';
 import { type Call, handler, type Store, type StoreEntry, sweep } from 'rserpool/rpc/handler';
 import { testPool } from 'rserpool/rpc/testing';
 import { expect, onTestFinished, test } from 'vitest';
