@@ -39,8 +39,8 @@ type Inspection = OpenedCall & Partial<OpenedJournal> & Pick<FoundCall, 'isPermi
 export class UpkeepCall extends StoreCall {
   /** Which call to abandon. Without an id in the input, it is the one that the first read finds. */
   #target: string | undefined;
-  /** Defined once the caller is known to have permission to abandon that call. */
-  #permitted: Inspection | undefined;
+  /** The caller is known to have permission to abandon that call. */
+  #isPermitted = false;
   /** Defined while it waits for the lease of an abandoned call to end. */
   #leaseTimer: Timer | undefined;
 
@@ -86,25 +86,33 @@ export class UpkeepCall extends StoreCall {
 
   #abandon(): void {
     const { input } = this.order;
-    const { open: found, state } = this.access.entry;
+    const { open: found } = this.access.entry;
     this.#target ??= typeof input === 'string' ? String(decodeText(input)) : found?.id;
     const open = found?.id === this.#target ? found : undefined;
-    const call = this.#permitted;
     if (open === undefined) return this.#inspect(undefined, () => this.#endAfterLease());
-    if (call === undefined)
-      return this.#inspect(open, (permitted) => {
-        this.#permitted = permitted;
-        if (permitted === undefined) this.end({ result: undefined });
-        else this.#abandon();
-      });
-    if (this.#mustWaitFor(open)) return this.readAgain(pollMs);
+    if (this.#isPermitted && this.#mustWaitFor(open)) return this.readAgain(pollMs);
+    this.#inspect(open, (call) => {
+      if (call === undefined) return this.end({ result: undefined });
+      this.#isPermitted = true;
+      this.#drop(open, call);
+    });
+  }
+
+  /**
+   * The next write of a holder that still runs the call is refused, so it confirms no further attempt of a step. If the journal has grown,
+   * the log would lack steps that have run. This then only takes the call from its holder, and inspects it again.
+   */
+  #drop(inspected: OpenCall, call: Inspection): void {
+    const { holder, access } = this;
+    const { state } = access.entry;
+    const textOf = ({ parts, journal }: OpenCall): string => JSON.stringify([parts, journal]);
     this.#seal(encodeValue({ abandon: true }), (sealed) =>
-      // The next write of a holder that still runs the call is refused, so it confirms no further attempt of a step.
-      this.access.update(
-        (entry) =>
-          entry.open?.id === open.id && entry.state === state && !this.#mustWaitFor(entry.open)
-            ? withOpenDropped({ ...entry, state: sealed }, this.holder, this.nowMs)
-            : undefined,
+      access.update(
+        ({ open, ...rest }) => {
+          if (open?.id !== inspected.id || rest.state !== state || this.#mustWaitFor(open)) return undefined;
+          if (textOf(open) !== textOf(inspected)) return { ...rest, open: { ...open, holder } };
+          return withOpenDropped({ ...rest, open, state: sealed }, holder, this.nowMs);
+        },
         () => this.#afterDrop(call),
       ),
     );
