@@ -1,4 +1,3 @@
-import { finishMethod } from '@rserpool/rpc-engine';
 import { ErrorCode } from '@rserpool/pool';
 import { checkOptions, waitFor } from '@rserpool/pool/internal';
 import { finishMethod } from '@rserpool/rpc-engine';
