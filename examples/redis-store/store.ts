@@ -23,8 +23,8 @@ export const store: Store = {
     const [tag, value] = fields as [string, string];
     return tag ? { tag, value } : undefined;
   },
-  async set(name, { tag, value }, expectedTag, { isUnfinished }) {
-    const args = [expectedTag, tag, value, isUnfinished ? 'SADD' : 'SREM', name];
+  async set(name, { tag, value }, expectedTag, facts) {
+    const args = [expectedTag, tag, value, facts?.isUnfinished ? 'SADD' : 'SREM', name];
     return (await redis.eval(write, 2, `session:${name}`, 'sessions:unfinished', ...args)) === 1;
   },
   delete: (name) => redis.del(`session:${name}`),

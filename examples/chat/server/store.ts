@@ -17,8 +17,8 @@ const list = 'SELECT name FROM sessions WHERE unfinished AND starts_with(name, $
 
 export const store: Store = {
   get: async (name) => (await db.query<StoreEntry>(select, [name])).rows[0],
-  async set(name, { tag, value }, expectedTag, { isUnfinished }) {
-    const row = [name, tag, value, isUnfinished];
+  async set(name, { tag, value }, expectedTag, facts) {
+    const row = [name, tag, value, facts?.isUnfinished ?? false];
     const written = expectedTag === '' ? db.query(insert, row) : db.query(update, [...row, expectedTag]);
     return (await written).rowCount === 1;
   },

@@ -1,7 +1,6 @@
 import { finishMethod } from '@rserpool/rpc-engine';
 import { ErrorCode } from '@rserpool/pool';
 import { checkOptions, waitFor } from '@rserpool/pool/internal';
-import { finishMethod } from '@rserpool/rpc-engine';
 import { messageOf } from '@rserpool/runtime';
 import { invalid } from '../calls/entry-options.ts';
 import { type CallOptions, callChecks } from '../client/call-options.ts';
