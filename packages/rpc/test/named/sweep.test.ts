@@ -19,7 +19,7 @@ class Order {
 }
 
 function listingStore(): Store {
-  const entries = new Map<string, StoreEntry & { isUnfinished: boolean }>();
+  const entries = new Map<string, StoreEntry & { isUnfinished?: boolean }>();
   return {
     get: (name) => Promise.resolve(entries.get(name)),
     set(name, entry, expectedTag, facts) {
