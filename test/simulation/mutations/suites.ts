@@ -115,7 +115,7 @@ export const namedSuite: MutationSuite = {
   mutations: namedMutations,
   worlds: 'named',
   length: 10,
-  seeds: 400,
+  seeds: 600,
 };
 
 export const overloadSuite: MutationSuite = {
