@@ -11,6 +11,7 @@ export interface Recording {
 
 export const asAnn = { meta: { user: 'ann' } };
 export const order = { sku: 'tea', at: new Date(0), note: 'x'.repeat(2_000) };
+export const busyKeyCount = 130;
 
 /** @param ship the function of the second step. It leaves the call unfinished by throwing. */
 // oxlint-disable-next-line typescript/explicit-module-boundary-types -- its class is local

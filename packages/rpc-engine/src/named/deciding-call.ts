@@ -122,6 +122,10 @@ export abstract class DecidingCall extends StoreCall implements Writer, QueuedWr
     return finishes === true || (isResumed && this.order.page === undefined);
   }
 
+  get isAwaited(): boolean {
+    return this.access.entry.next !== undefined || this.home.parts.writers.hasWaiters(this.home.id);
+  }
+
   onQueueMoved(entry: SessionEntry, isFirst: boolean): void {
     if (this.#place !== 'behind') return;
     this.access.checkEndedCalls(entry);

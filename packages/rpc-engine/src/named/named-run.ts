@@ -54,6 +54,8 @@ export interface RunOwner extends Writer, Pick<StoreCall, 'order' | 'observer' |
   readonly itemsRead: number | undefined;
   /** Its caller is about to try it again at another holder, so its lease stays. */
   readonly isHandedOver: boolean;
+  /** Another change of the session waits, in this holder or another. */
+  readonly isAwaited: boolean;
   /** The run is about to change the state. @returns false if another change in this holder goes first */
   joinWriters(): boolean;
   onStream(): void;
@@ -263,7 +265,7 @@ export class NamedRun implements CallObserver {
   #afterWrite(): void {
     if (this.writes.hasLease) this.#writeAtMs = Math.min(this.#writeAtMs, this.#host.nowMs() + renewalMs);
     // A change does not wait for the steps of a call that was stopped.
-    if (this.#owner.access.entry.next !== undefined) this.pending.giveWay();
+    if (this.#owner.isAwaited) this.pending.giveWay();
     this.#schedule();
   }
 

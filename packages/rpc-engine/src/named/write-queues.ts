@@ -19,6 +19,10 @@ export class WriteQueues {
     return first?.id === call.id;
   }
 
+  hasWaiters(sessionId: string): boolean {
+    return (this.#queues.get(sessionId)?.size ?? 0) > 1;
+  }
+
   leave(sessionId: string, call: QueuedWriter, entry: SessionEntry): void {
     const queue = this.#queues.get(sessionId);
     const [before] = queue ?? [];

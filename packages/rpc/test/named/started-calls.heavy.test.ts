@@ -55,6 +55,18 @@ describe('in Node', () => {
     expect(await open().add('milk')).toBe(2);
   });
 
+  test('a change in the same holder does not wait for the step of a stopped stream', async () => {
+    const { holder, during } = await accountPool();
+    const [charge, stop, client] = [new HeldStep(), new AbortController(), holder({ timeoutMs: 20_000 })];
+    during['charge'] = charge.run as never;
+    const reading = readAll(client.session({ id: 'a1' }).payAloud('tea', { signal: stop.signal }));
+    await charge.started();
+    stop.abort();
+    await reading;
+    expect(await client.session({ id: 'a1' }).add('milk').catch(verdictOf)).toBe('unfinished');
+    charge.end();
+  });
+
   test('a change does not finish a call whose method the hooks deny it', async () => {
     const { open, during, runs } = await accountPool({
       around(call, next) {
