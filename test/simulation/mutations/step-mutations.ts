@@ -31,8 +31,8 @@ export const stepMutations: readonly Mutation[] = [
     broken: 'the key of a step changes with its server',
     package: 'rpc',
     file: 'steps/running-step.ts',
-    from: 'served.key, name]',
-    to: 'served.key, name, served.attempt]',
+    from: 'this.key = stepKeyOf(served.key, name);',
+    to: 'this.key = stepKeyOf(served.key + served.attempt, name);',
   },
   {
     name: 'repeated-parts-count-again',
