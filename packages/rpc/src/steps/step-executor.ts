@@ -17,6 +17,9 @@ import type { Step } from './step-types.ts';
 import type { StopGate } from './stop-gate.ts';
 import type { StreamCursor } from './stream-cursor.ts';
 
+/** How often a step in a named session asks again for a confirmation that has come too late. */
+const maxLateConfirmations = 2;
+
 /** What an executor needs from its run. */
 export interface ExecutorOwner {
   readonly startsSteps: boolean;
@@ -182,9 +185,9 @@ export class StepExecutor {
    * Waits until the caller holds the journal, and the reader has asked for what follows these items.
    *
    * A named session's holder confirms a new entry with a write, which fails once the call is abandoned. That write also renews the lease,
-   * whose end `abandon` awaits. So a confirmation counts only while that lease must still be live.
+   * whose end `abandon` awaits. So a confirmation counts only while that lease must still be live, unless the store is always too slow.
    */
-  async #whenConfirmed(items: number): Promise<void> {
+  async #whenConfirmed(items: number, repeatsLeft = maxLateConfirmations): Promise<void> {
     const { journal, log, served } = this.#context;
     const askedAtMs = served.host.nowMs();
     if (served.isNamed) log.onAttempt();
@@ -193,7 +196,7 @@ export class StepExecutor {
       if (journal.isSettling) this.#run.schedule();
     });
     const isLate = served.isNamed && served.host.nowMs() - askedAtMs > maxConfirmationMs;
-    if (isLate && this.#run.startsSteps) await this.#whenConfirmed(items);
+    if (isLate && repeatsLeft > 0 && this.#run.startsSteps) await this.#whenConfirmed(items, repeatsLeft - 1);
   }
 
   #mayStart(step: StepDefinition): boolean {

@@ -116,14 +116,14 @@ describe('in Node', () => {
 
 describe('in a page', () => {
   test('a Stop only ends the wait, and a second click pays nothing', async () => {
-    const { open, hold, steps } = chatSite();
+    const { open, hold, steps, store } = chatSite();
     const [chat, charge, stop] = [open(), hold('charge'), new AbortController()];
     const paid = chat.pay('one', { signal: stop.signal }).catch(verdictOf);
     const { signal } = await charge.started;
     stop.abort();
     expect([await paid, await chat.read()]).toEqual(['aborted, unfinished', []]);
     charge.end();
-    await expect.poll(() => open().read(), { timeout: 30_000 }).toEqual(['one']);
+    await until(() => store.written.some((value) => value.includes('"unclaimed"')));
     expect(await open().pay('one').catch(verdictOf)).toBe('duplicate-key');
     expect([await chat.pay('one'), steps(), signal.aborted]).toEqual([1, ['quote', 'charge', 'mail'], false]);
     expect(await chat.pay('one')).toBe(2);

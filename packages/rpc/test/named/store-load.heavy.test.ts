@@ -17,15 +17,11 @@ function withDelete(store: MemoryStore): Store {
   return Object.assign(store, { delete: remove });
 }
 
-test('a store that needs 3.5 s gets each operation once', async () => {
+test('a store whose writes take longer than a lease allows still serves steps', async () => {
   const { open, store, runs } = await accountPool();
-  const slow: Store = {
-    get: (name) => sleep(3_500).then(() => store.get(name)),
-    set: (name, entry, tag) => sleep(3_500).then(() => store.set(name, entry, tag)),
-  };
-  const account = open({ store: slow, ...patient });
-  expect(await store.costOf(() => account.pay('tea'))).toEqual([1, expect.any(Number)]);
-  expect([runs.length, await open().read()]).toEqual([2, ['tea']]);
+  store.beforeWrite = () => sleep(4_100, undefined);
+  const [reads] = await store.costOf(() => open(patient).collect(1));
+  expect([reads, runs.length, await open().read()]).toEqual([1, 1, ['collected 2000']]);
 });
 
 test('a silent store gets 64 operations, and the other calls are refused', async () => {
