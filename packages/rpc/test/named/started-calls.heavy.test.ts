@@ -55,6 +55,18 @@ describe('in Node', () => {
     expect(await open().add('milk')).toBe(2);
   });
 
+  test('a change in the same holder does not wait for the step of a stopped stream', async () => {
+    const { holder, during } = await accountPool();
+    const [charge, stop, client] = [new HeldStep(), new AbortController(), holder({ timeoutMs: 20_000 })];
+    during['charge'] = charge.run as never;
+    const reading = readAll(client.session({ id: 'a1' }).payAloud('tea', { signal: stop.signal }));
+    await charge.started();
+    stop.abort();
+    await reading;
+    expect(await client.session({ id: 'a1' }).add('milk').catch(verdictOf)).toBe('unfinished');
+    charge.end();
+  });
+
   test('a change does not finish a call whose method the hooks deny it', async () => {
     const { open, during, runs } = await accountPool({
       around(call, next) {
@@ -104,14 +116,14 @@ describe('in Node', () => {
 
 describe('in a page', () => {
   test('a Stop only ends the wait, and a second click pays nothing', async () => {
-    const { open, hold, steps } = chatSite();
+    const { open, hold, steps, store } = chatSite();
     const [chat, charge, stop] = [open(), hold('charge'), new AbortController()];
     const paid = chat.pay('one', { signal: stop.signal }).catch(verdictOf);
     const { signal } = await charge.started;
     stop.abort();
     expect([await paid, await chat.read()]).toEqual(['aborted, unfinished', []]);
     charge.end();
-    await expect.poll(() => open().read(), { timeout: 30_000 }).toEqual(['one']);
+    await until(() => store.written.some((value) => value.includes('"unclaimed"')));
     expect(await open().pay('one').catch(verdictOf)).toBe('duplicate-key');
     expect([await chat.pay('one'), steps(), signal.aborted]).toEqual([1, ['quote', 'charge', 'mail'], false]);
     expect(await chat.pay('one')).toBe(2);
