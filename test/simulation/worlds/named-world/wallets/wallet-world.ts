@@ -10,6 +10,9 @@ import { walletApplication } from './wallet.ts';
 
 /** Whatever the faults have left behind has ended by then, also a stream whose page has vanished unnoticed. */
 const aftermathMs = 80_000;
+const leaseOverMs = 6_500;
+/** The wallet of a call whose holder dies after the faults. */
+const orphanage = 'third';
 /** For each device. */
 const lateDeliveries = 8;
 
@@ -58,6 +61,9 @@ export class WalletWorld {
     await stage.pass(aftermathMs);
 
     books.phase = 'calm';
+    await this.#orphanCall();
+    if (draw.chance(0.5))
+      await stage.settle(this.#anyInNode(), (person) => this.#useKeys(person, 1, orphanage));
     await stage.settle(this.#anyInNode(), (person) => this.#sweep(person));
     await stage.settle(this.#anyInNode(), (person) => this.#useKeys(person, otherKeys));
     await stage.settle([...this.#people], (person) => this.#deliverLate(person));
@@ -110,10 +116,25 @@ export class WalletWorld {
       });
   }
 
-  async #useKeys(person: Person, count: number): Promise<void> {
+  /** Kills a holder between two payments, and lets its lease expire. The next change or a sweep has to finish the call. */
+  async #orphanCall(): Promise<void> {
+    const stage = this.#stage;
+    const order = this.#ledger.newOrder(
+      { wallet: orphanage, method: 'pay', hasKey: false },
+      { cents: 1, steps: 2 },
+    );
+    for (const person of this.#anyInNode()) {
+      stage.runAt(person.process, () => person.deliver(order, 'patient'));
+      await stage.pass(aftermathMs, () => order.payments.size > 0);
+      stage.kill(person.process);
+    }
+    await stage.pass(leaseOverMs);
+  }
+
+  async #useKeys(person: Person, count: number, wallet = 'first'): Promise<void> {
     for (let left = count; left > 0; left--) {
       const cents = this.#books.draw.integer(-100, 100);
-      const order = this.#ledger.newOrder({ wallet: 'first', method: 'adjust', hasKey: true }, { cents });
+      const order = this.#ledger.newOrder({ wallet, method: 'adjust', hasKey: true }, { cents });
       const error = await person.deliver(order, 'patient');
       if (error !== undefined) this.#ledger.violation('calm-calls-succeed', order, error.message);
     }
@@ -125,7 +146,7 @@ export class WalletWorld {
     for (const { error } of (await device.sweep?.())?.failed ?? [])
       books.violation('a-sweep-finishes-all', undefined, error.message);
     const listed = this.#store.listUnfinished(`${pool}/`);
-    for (const wallet of this.#customs.wallets) {
+    for (const wallet of [...this.#customs.wallets, orphanage]) {
       const found = await device.session(wallet).unfinished();
       if (listed.includes(`${pool}/${wallet}`) !== (found !== undefined))
         books.violation('a-sweep-finishes-all', undefined, `the store's list is wrong about ${wallet}`);
