@@ -1,4 +1,3 @@
-import type { ClosableCall } from '@rserpool/rpc-engine';
 import { ErrorCode, RSerPoolError } from '@rserpool/pool';
 import { consoleLog, guardedLog, isEmptyGuard } from '@rserpool/pool/internal';
 import type { Given } from '@rserpool/pool/internal';
@@ -113,12 +112,10 @@ function routeOf(handlers: object, options: Given<HandlerOptions<object, unknown
   });
   const holder = store && { ...holderPartsOf(client, name, store), pageMethods };
   const relay = new PageRelay(options, holder);
-  // A drain moves the calls of pages to other instances, so it needs those of server code apart.
-  const ownCalls = new Set<ClosableCall>();
-  const ownHolder = holder && { ...holder, calls: ownCalls };
-  const drain = new RouteDrain({ host, relay, ownCalls, work: service.steps.work }, options);
+  const calls = holder?.calls ?? new Set();
+  const drain = new RouteDrain({ host, relay, calls, work: service.steps.work }, options);
   const missingKeyAdvice = keys.isKeyless ? keys.advice : undefined;
-  const session = routeSessions({ name, host, client, store, holder: ownHolder }, missingKeyAdvice);
+  const session = routeSessions({ name, host, client, store, holder }, missingKeyAdvice);
   const route = webRoute({
     relay,
     pool: { name, host, client, logger: 'server' },

@@ -29,8 +29,8 @@ const collected = new FinalizationRegistry<AbortController>((watching) => watchi
 interface DrainParts {
   readonly host: Host;
   readonly relay: PageRelay;
-  /** The calls of `route.session`. No other instance can take them over, so they may still begin during a drain. */
-  readonly ownCalls: ReadonlySet<ClosableCall>;
+  /** In named sessions. Those of `route.session` have no page to take them elsewhere, so they may still begin during a drain. */
+  readonly calls: ReadonlySet<ClosableCall>;
   /** Running steps, and handlers that are unwinding. */
   readonly work: ReadonlySet<Promise<unknown>>;
 }
@@ -86,24 +86,28 @@ export class RouteDrain {
 
   /** @param replaced aborted when the application's own drain takes over */
   async #drain(timeoutMs: number, replaced?: AbortSignal): Promise<void> {
-    const { host, relay, ownCalls } = this.#parts;
+    const { host, relay, calls } = this.#parts;
     const over = deferred();
+    const limitAtMs = host.nowMs() + timeoutMs;
     const timers = [
       host.setTimer(streamShare * timeoutMs, () => relay.moveRuns('streams')),
-      host.setTimer(workShare * timeoutMs, () => relay.moveRuns('all')),
-      host.setTimer(workShare * timeoutMs, () => closeCalls(ownCalls, () => undefined)),
-      host.setTimer(timeoutMs, () => over.resolve()),
+      host.setTimer(workShare * timeoutMs, () => {
+        relay.moveRuns('all');
+        closeCalls(calls, () => undefined);
+        // Only now, since timers that are all overdue may fire in any order.
+        timers.push(host.setTimer(Math.max(0, limitAtMs - host.nowMs()), () => over.resolve()));
+      }),
     ];
     replaced?.addEventListener('abort', () => over.resolve());
     relay.turnPagesAway();
-    await Promise.race([over.promise, finishWork(this.#parts, host.nowMs() + timeoutMs)]);
+    await Promise.race([over.promise, finishWork(this.#parts, limitAtMs)]);
     for (const timer of timers) timer.cancel();
   }
 }
 
-async function finishWork({ host, relay, ownCalls, work }: DrainParts, limitAtMs: number): Promise<void> {
+async function finishWork({ host, relay, calls, work }: DrainParts, limitAtMs: number): Promise<void> {
   await relay.runsEnded();
-  while (ownCalls.size > 0 && host.nowMs() < limitAtMs) await sleep(pollMs);
+  while (calls.size > 0 && host.nowMs() < limitAtMs) await sleep(pollMs);
   // The server learns of a run's end in a later turn, and the framework has yet to send the last frames.
   await nextTurn().then(nextTurn);
   await waitUntilEmpty(work, Infinity);

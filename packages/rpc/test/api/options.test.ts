@@ -43,6 +43,7 @@ test('the entry point has only its documented values, and shares the Registrar o
     'saveSession',
     'serve',
     'silent',
+    'sweep',
     'unfinished',
     'uninterrupted',
   ]);

@@ -216,10 +216,10 @@ describe.each(clients)('Stop at the %s client', (client) => {
     const paying = chat.pay(undefined, { signal: stop.signal }).catch(verdictOf);
     await charge.started();
     stop.abort();
-    if (kind === 'with' && client.includes('named browser')) await charge.started(2); // the Stop has arrived
-    if (kind === 'with') charge.end();
+    const isNamed = client.includes('named'); // there, the call goes on in any case
+    if (kind === 'with' && !isNamed) charge.end();
     expect([await paying, await chat.view()]).toEqual(['aborted, unfinished', []]);
-    expect(book).toHaveBeenCalledTimes(bookings);
+    expect(book).toHaveBeenCalledTimes(isNamed ? 0 : bookings);
     charge.end();
     expect([await chat.pay(), book.mock.calls.length]).toEqual([1, 1]);
   });
