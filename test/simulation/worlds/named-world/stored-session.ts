@@ -2,17 +2,22 @@
 import { nodeCookieCrypto } from '@rserpool/pool';
 
 const tagBytes = 16;
+const removedValue = '{"version":2,"isRemoved":true}';
+
+export type Entries = ReadonlyMap<string, { readonly value: string }>;
 
 interface Entry {
   readonly state: string | null;
+  readonly callEntry?: string;
   readonly open?: {
     readonly holder: string;
     readonly isStopped: boolean;
     readonly untilMs: number;
     readonly steps?: string;
+    readonly parts?: readonly (readonly [writer: string, count: number])[];
     readonly journal: readonly string[];
   };
-  readonly next?: { readonly holder: string };
+  readonly next?: { readonly holder: string } | undefined;
   readonly ended: readonly { readonly outcome: string; readonly answer?: string }[];
   readonly endedCount: number;
 }
@@ -25,6 +30,33 @@ export interface StoredSession extends Entry {
 }
 
 export const noSession: StoredSession = { state: null, ended: [], endedCount: 0, lines: [], journalText: '' };
+
+export function isPart(name: string): boolean {
+  return name.startsWith('#call/') || name.startsWith('#journal/');
+}
+
+/** A store without `delete` keeps an empty entry in its place. */
+export function isGone(entries: Entries, name: string): boolean {
+  return (entries.get(name)?.value ?? removedValue) === removedValue;
+}
+
+/** @returns the session with its whole open call, and the names of the parts that this takes */
+export function assemble(entries: Entries, name: string): { entry: Entry; parts: string[] } {
+  const read = (each: string): unknown => JSON.parse(entries.get(each)?.value ?? '{}');
+  const session = read(name) as Entry;
+  const { callEntry } = session;
+  const call = read(callEntry ?? name) as Partial<Entry>;
+  const { open, next } = call.open === undefined ? session : call;
+  if (open === undefined) return { entry: session, parts: [] };
+  const older = (open.parts ?? []).flatMap(([writer, count]) =>
+    Array.from({ length: count }, (_, index) => `#journal/${writer}/${index}`),
+  );
+  const segments = older.flatMap((part) => (read(part) as { journal?: string[] }).journal ?? []);
+  return {
+    entry: { ...session, next, open: { ...open, journal: [...segments, ...open.journal] } },
+    parts: callEntry === undefined ? older : [callEntry, ...older],
+  };
+}
 
 /** Knows what servers have encrypted, and so needs none of their keys. */
 export class Unsealer {
@@ -56,8 +88,7 @@ export class Unsealer {
     return text;
   }
 
-  read(value: string): StoredSession {
-    const entry = JSON.parse(value) as Entry;
+  read(entry: Entry): StoredSession {
     const lines = this.#linesOf(entry.state);
     const journalText = (entry.open?.journal ?? []).map((segment) => this.textOf(segment)).join('');
     return { ...entry, lines, journalText };
