@@ -7,13 +7,14 @@ export interface User {
 const userNamed = (name: string): User => ({ name, isManager: name === 'manager' });
 
 /** For the page. */
-export function signIn(): { user: User; authorization: string } {
+export function signIn(): { user: User | undefined; authorization: string } {
   const name = new URLSearchParams(location.search).get('user') ?? 'ada';
-  return { user: userNamed(name), authorization: `Bearer ${name}` };
+  const authorization = `Bearer ${encodeURIComponent(name)}`;
+  return { user: userOf(authorization), authorization };
 }
 
 /** For the server. */
 export function userOf(authorization: string | undefined): User | undefined {
-  const [, name] = /^Bearer (\w+)$/.exec(authorization ?? '') ?? [];
+  const [, name] = /^Bearer (\w{1,64})$/.exec(authorization ?? '') ?? [];
   return name === undefined ? undefined : userNamed(name);
 }

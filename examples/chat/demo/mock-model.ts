@@ -21,13 +21,28 @@ const vary = (text: string) => text.replace(/\[(.*?)\]/g, (_, choices: string) =
 
 const dollars = (cents: number) => `$${(cents / 100).toFixed(2)}`;
 
+/** A question can leave out the order's number, or be only that number. The earlier questions then supply the rest. */
+function wishOf(prompt: Request['prompt']): { orderId?: string; wantsRefund: boolean } {
+  const [now, ...earlier] = prompt
+    .flatMap(({ role, content }) => (role === 'user' ? content : []))
+    .map((part) => (part.type === 'text' ? part.text : ''))
+    .map((text) => ({
+      orderId: /\d+/.exec(text)?.[0],
+      wantsRefund: /refund|broke|money|\byes\b/i.test(text),
+    }))
+    .toReversed();
+  if (now?.wantsRefund)
+    return { ...now, orderId: now.orderId ?? earlier.find(({ orderId }) => orderId)?.orderId };
+  const [previous] = earlier;
+  return { ...now, wantsRefund: previous?.wantsRefund === true && previous.orderId === undefined };
+}
+
 function replyTo(prompt: Request['prompt']): { text: string; toolName?: string; input?: object } {
-  const [asked] = prompt.findLast((message) => message.role === 'user')?.content ?? [];
-  const question = asked?.type === 'text' ? asked.text.toLowerCase() : '';
+  const wish = wishOf(prompt);
   const last = prompt.at(-1);
   const result = last?.role === 'tool' ? last.content.find((part) => part.type === 'tool-result') : undefined;
   if (result === undefined) {
-    const [orderId] = /\d+/.exec(question) ?? [];
+    const { orderId } = wish;
     if (orderId === undefined)
       return { text: '[Which|What] is the number of your order? [Try|For example,] 1001.' };
     const text = `[Thank you for writing|Thanks for your message|I am glad to help]. [Let me|I will|Give me a moment to] [look up|find|check] order ${orderId} [for you|in our records|right away].`;
@@ -38,7 +53,7 @@ function replyTo(prompt: Request['prompt']): { text: string; toolName?: string; 
     return {
       text:
         toolName === 'refund'
-          ? '[I am sorry|Unfortunately], the refund [was not approved|has not been granted].'
+          ? '[I am sorry|Unfortunately], the refund [was not granted|has not been granted].'
           : '[I am sorry|Unfortunately], I [cannot find|do not see] that order. Please check its number.',
     };
   if (toolName === 'refund') {
@@ -50,8 +65,7 @@ function replyTo(prompt: Request['prompt']): { text: string; toolName?: string; 
   const { orderId, item, paidCents, refundedCents } = output.value as unknown as Order;
   const found = `Order ${orderId} [is|was] a ${item} for ${dollars(paidCents)}, [delivered|which arrived] on Monday.`;
   if (refundedCents >= paidCents) return { text: `${found} It has been refunded [in full|already].` };
-  if (!/refund|broke|money/.test(question))
-    return { text: `${found} [Tell me|Write again] if you want a refund.` };
+  if (!wish.wantsRefund) return { text: `${found} [Tell me|Write again] if you want a refund.` };
   const text = `${found} I [will ask for|am requesting] a full refund, which a person [has to|must] approve.`;
   return { text, toolName: 'refund', input: { orderId, cents: paidCents - refundedCents } };
 }

@@ -1,7 +1,18 @@
-// The buttons that cause faults, and the site's log.
+// The buttons that cause faults, the site's log, and a stand-in for your sign-in page.
 import { useEffect, useState } from 'react';
 import type { ReactNode } from 'react';
 import type { LogEntry } from './site.ts';
+
+export function SignIn(): ReactNode {
+  return (
+    <main>
+      <p className="welcome">
+        That user is unknown. Sign in as <a href="?user=ada">Ada</a> or as{' '}
+        <a href="?user=manager">a manager</a>.
+      </p>
+    </main>
+  );
+}
 
 export function Panel(): ReactNode {
   const [log, setLog] = useState<LogEntry[]>([]);
@@ -22,8 +33,11 @@ export function Panel(): ReactNode {
     <aside>
       <h2>Interrupt it</h2>
       <p>
-        PostgreSQL has the conversation and each finished step, so only the interrupted step runs again. Open
-        another tab as{' '}
+        <span>
+          PostgreSQL has the conversation and each finished step, so only the interrupted step runs
+          again.{' '}
+        </span>
+        Open another tab as{' '}
         <a href="?user=ada" target="_blank">
           the customer
         </a>{' '}

@@ -7,6 +7,7 @@ import type { inboxRoute } from '../server/route.ts';
 
 const { user, authorization } = signIn();
 export { user };
+export const isManager = user?.isManager === true;
 
 let isReconnecting = false;
 const watchers = new Set<() => void>();

@@ -1,32 +1,41 @@
 // One conversation: an ordinary `useChat`. The customer asks, and the manager decides.
 import { useChat } from '@ai-sdk/react';
-import { type ReactNode, useState } from 'react';
+import { type ReactNode, useEffect, useState } from 'react';
 import { awaited } from '../server/messages.ts';
-import { useReconnecting, user } from './api.ts';
-import { type SupportChat, isReadElsewhere } from './chat.ts';
+import { isManager, useReconnecting, user } from './api.ts';
+import type { SupportChat } from './chat.ts';
 import { Message } from './message.tsx';
 import { Notice } from './notice.tsx';
 import { usePolled } from './use-polled.ts';
 
+const stalledAfterMs = 4_000;
 const suggestions = ['Order 1001 arrived broken. Please refund it.', 'What was in order 1002?'];
 
 export function ChatView({ chat, title }: { chat: SupportChat; title: string }): ReactNode {
-  const { messages, status, error, sendMessage, stop } = useChat({ chat });
+  const { messages, status, sendMessage, stop } = useChat({ chat });
   const polled = usePolled(chat.refresh);
   const isReconnecting = useReconnecting();
   const [text, setText] = useState('');
-  const isBusy = status === 'submitted' || status === 'streaming';
-  const isRunningElsewhere = isReadElsewhere(error) || polled.value === 'running-elsewhere';
-  const canAsk = !user.isManager && status === 'ready' && awaited(messages) === 'question';
+  const { activity, isBusy } = chat;
+  const isStalled = useStalled(isBusy, messages);
+  const canAsk = !isManager && status === 'ready' && !activity && awaited(messages) === 'question';
+
+  function statusText(): string {
+    if (isReconnecting || polled.error) return 'Reconnecting…';
+    if (isBusy && activity === 'stopping')
+      return isStalled ? 'Stop has not reached the server yet…' : 'Stopping…';
+    if (isStalled) return 'This is taking longer than usual…';
+    return text.trim() !== '' && !canAsk ? 'You can send this once the last question is settled.' : '';
+  }
 
   return (
     <main>
       <header>
         <h1>{title}</h1>
-        {user.isManager ? (
-          <a href={`?user=${user.name}`}>All chats</a>
+        {isManager ? (
+          <a href={`?user=${user?.name}`}>All chats</a>
         ) : (
-          <button disabled={isBusy} onClick={() => void chat.startOver()}>
+          <button disabled={isBusy || activity === 'paying'} onClick={() => chat.startOver()}>
             New chat
           </button>
         )}
@@ -38,10 +47,10 @@ export function ChatView({ chat, title }: { chat: SupportChat; title: string }):
             <Message
               key={message.id}
               message={message}
-              isLive={(isBusy || isRunningElsewhere) && message === messages.at(-1)}
+              isLive={(isBusy || activity === 'answering-elsewhere') && message === messages.at(-1)}
             />
           ))}
-          {!isBusy && <Notice {...{ chat, messages, error, isRunningElsewhere }} />}
+          <Notice chat={chat} />
         </div>
       </div>
       <form
@@ -52,24 +61,33 @@ export function ChatView({ chat, title }: { chat: SupportChat; title: string }):
           setText('');
         }}
       >
-        <p role="status">{(isReconnecting || polled.error) && 'Reconnecting…'}</p>
+        <p role="status">{statusText()}</p>
         <input
           aria-label="Message"
-          placeholder={user.isManager ? 'Only the customer writes here' : 'Ask about an order'}
-          disabled={user.isManager}
+          placeholder={isManager ? 'Only the customer writes here' : 'Ask about an order'}
+          disabled={isManager}
           maxLength={4_000}
           value={text}
           onChange={(event) => setText(event.target.value)}
         />
-        <button hidden={isBusy} disabled={!canAsk || text.trim() === ''}>
-          Send
-        </button>
-        <button hidden={!isBusy} type="button" onClick={() => void stop()}>
+        {/* Send keeps its place, so that a double click does not hit Stop. */}
+        <button hidden={!isBusy || activity !== undefined} type="button" onClick={() => void stop()}>
           Stop
         </button>
+        <button disabled={!canAsk || text.trim() === ''}>Send</button>
       </form>
     </main>
   );
+}
+
+/** True once the page has been busy for a while without progress, as when the model, the shop or the database hangs. */
+function useStalled(isBusy: boolean, progress: unknown): boolean {
+  const [isStalled, setStalled] = useState(false);
+  useEffect(() => {
+    const timer = setTimeout(() => setStalled(isBusy), stalledAfterMs);
+    return () => (clearTimeout(timer), setStalled(false));
+  }, [isBusy, progress]);
+  return isStalled;
 }
 
 function Welcome({ ask }: { ask: (text: string) => void }) {

@@ -1,10 +1,15 @@
 // The manager's page: what each conversation waits for.
 import type { ReactNode } from 'react';
-import { awaited } from '../server/messages.ts';
+import { awaited, failureOf } from '../server/messages.ts';
 import { conversations, inbox } from './api.ts';
 import { usePolled } from './use-polled.ts';
 
-const labels = { approval: 'needs approval', answer: 'answer pending', question: 'answered' };
+const labels = {
+  approval: 'needs approval',
+  answer: 'answer pending',
+  question: 'answered',
+  failed: 'ended early',
+};
 
 async function readRows() {
   const rows = await Promise.all(
@@ -12,7 +17,9 @@ async function readRows() {
       const session = conversations.session({ id: customer });
       const messages = await session.history().finally(() => session.close());
       const [question] = messages.findLast(({ role }) => role === 'user')?.parts ?? [];
-      return question?.type === 'text' ? [{ customer, text: question.text, needs: awaited(messages) }] : [];
+      const hasFailed = awaited(messages) === 'question' && failureOf(messages.at(-1)) !== undefined;
+      const needs: keyof typeof labels = hasFailed ? 'failed' : awaited(messages);
+      return question?.type === 'text' ? [{ customer, text: question.text, needs }] : [];
     }),
   );
   return rows.flat();

@@ -2,10 +2,10 @@
 import { getToolName, isToolUIPart } from 'ai';
 import type { UIMessage } from 'ai';
 import type { ReactNode } from 'react';
-import type { AnswerMetadata } from '../server/messages.ts';
+import { failureOf } from '../server/messages.ts';
 
 const endings: Record<string, string> = {
-  'approval-requested': 'needs approval',
+  'approval-requested': 'pending',
   'output-available': 'done',
   'output-denied': 'denied',
   'output-error': 'error',
@@ -13,7 +13,7 @@ const endings: Record<string, string> = {
 
 export function Message({ message, isLive }: { message: UIMessage; isLive: boolean }): ReactNode {
   const open = isLive ? 'running' : 'stopped';
-  const { failure } = (message.metadata ?? {}) as AnswerMetadata;
+  const failure = failureOf(message);
   return (
     <article className={message.role}>
       {message.parts.map((part, index) => {
@@ -24,7 +24,7 @@ export function Message({ message, isLive }: { message: UIMessage; isLive: boole
             </p>
           );
         if (!isToolUIPart(part)) return null;
-        const state = endings[part.state] ?? (part.approval?.approved === false ? 'denied' : open);
+        const state = endings[part.state] ?? open;
         return (
           <details key={index} data-state={state} open={state === 'error'}>
             <summary>

@@ -2,13 +2,22 @@
 import { generateId } from 'ai';
 import { type Call, CallError, deleteSession } from 'rserpool/rpc';
 import { z } from 'zod';
-import { type AnswerMetadata, type Chunk, type Message, awaited, toolUsesOf } from './messages.ts';
+import { payRefund } from './agent.ts';
+import {
+  type AnswerMetadata,
+  type Chunk,
+  type Message,
+  awaited,
+  countPaidRefunds,
+  toolUsesOf,
+} from './messages.ts';
 import { turn } from './turn.ts';
 
 const text = z.object({ type: z.literal('text'), text: z.string().max(4_000) });
 export const inputs = {
   ask: z.object({ id: z.string().max(64), role: z.literal('user'), parts: z.tuple([text]) }),
   decide: z.object({ id: z.string(), approved: z.boolean() }),
+  forget: z.object({ refundsSeen: z.int() }),
 };
 
 export class Conversation {
@@ -25,33 +34,30 @@ export class Conversation {
     this.messages.push(question);
   }
 
-  /** Approves or denies a use of a tool. The next `answer` acts on that. */
-  decide({ id, approved }: { id: string; approved: boolean }): void {
+  /** Denies a refund, or pays it. This is no stream, so once it has started, it runs to its end. */
+  async decide({ id, approved }: { id: string; approved: boolean }, call: Call): Promise<void> {
     const use = toolUsesOf(this.messages).find(({ approval }) => approval?.id === id);
     if (use?.state !== 'approval-requested')
-      throw new CallError('not-pending', 'This request is not waiting for a decision.');
-    Object.assign(use, { state: 'approval-responded', approval: { ...use.approval, approved } });
+      throw new CallError('not-pending', 'Somebody has already decided this request.');
+    const result = approved ? await payRefund(call, use.input, id) : { state: 'output-denied' };
+    Object.assign(use, result, { approval: { ...use.approval, approved } });
   }
 
   async *answer(_: undefined, call: Call): AsyncGenerator<Chunk> {
     if (awaited(this.messages) === 'answer') yield* turn(this.messages, call);
   }
 
-  /** Does without the awaited answer. Nobody knows whether an approved tool has run, so the user and the model are told that. */
+  /** Does without the awaited answer. */
   discard(): void {
     if (awaited(this.messages) !== 'answer') return;
-    const errorText = 'The outcome is unknown. Look the order up before another refund.';
-    for (const use of toolUsesOf(this.messages))
-      if (use.state === 'approval-responded')
-        Object.assign(
-          use,
-          use.approval.approved ? { state: 'output-error', errorText } : { state: 'output-denied' },
-        );
     const metadata: AnswerMetadata = { failure: 'The answer was discarded.' };
     this.messages.push({ id: generateId(), role: 'assistant', parts: [], metadata });
   }
 
-  forget(_: undefined, call: Call): void {
+  /** A refund may have been paid since the page last read the conversation, and this is the customer's only word of it. */
+  forget({ refundsSeen }: { refundsSeen: number }, call: Call): void {
+    if (countPaidRefunds(this.messages) > refundsSeen)
+      throw new CallError('refund-unseen', 'A refund has just been paid, so the chat was not deleted.');
     deleteSession(call);
   }
 }

@@ -24,7 +24,15 @@ export function toolUsesOf(messages: UIMessage[]): (ToolUIPart | DynamicToolUIPa
 
 /** What the conversation needs next. */
 export function awaited(messages: UIMessage[]): 'question' | 'approval' | 'answer' {
-  const states = toolUsesOf(messages).map(({ state }) => state);
-  if (states.includes('approval-requested')) return 'approval';
-  return states.includes('approval-responded') || messages.at(-1)?.role === 'user' ? 'answer' : 'question';
+  const requests = toolUsesOf(messages).filter(({ approval }) => approval);
+  if (requests.some(({ state }) => state === 'approval-requested')) return 'approval';
+  return requests.length > 0 || messages.at(-1)?.role === 'user' ? 'answer' : 'question';
 }
+
+export function countPaidRefunds(messages: UIMessage[]): number {
+  const uses = messages.flatMap(({ parts }) => parts.filter(isToolUIPart));
+  return uses.filter(({ approval, state }) => approval && state === 'output-available').length;
+}
+
+export const failureOf = (message?: UIMessage): string | undefined =>
+  (message?.metadata as AnswerMetadata | undefined)?.failure;

@@ -1,6 +1,7 @@
 // A middleware that records each reply of a model as a stream step. A replay then gets the same words and the same tool calls.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { convertAsyncIteratorToReadableStream as streamOf } from '@ai-sdk/provider-utils';
-import { type LanguageModelMiddleware, wrapLanguageModel } from 'ai';
+import { APICallError, type LanguageModelMiddleware, wrapLanguageModel } from 'ai';
 import { type Call, CallError, type StreamStep } from 'rserpool/rpc';
 
 type Model = ReturnType<typeof wrapLanguageModel>;
@@ -12,6 +13,7 @@ const restart = { type: 'custom', kind: 'chat.restart' } as const;
 export const isRestart = (part: object): boolean => 'kind' in part && part.kind === restart.kind;
 /** The provider bills each start of a reply. */
 const maxRestarts = 4;
+const maxRetryAfterMs = 60_000;
 const stepOptions = { retries: 2, timeoutMs: 120_000, keyTtlMs: Infinity };
 
 /** For `streamText` and `agent.stream`. Wrap the model anew in each run of a handler, because the wrapper counts the replies. */
@@ -43,6 +45,7 @@ async function* ask(model: Model, request: Request, step: StreamStep<Part>): Asy
       yield isText ? { ...part, id: idPrefix + part.id } : part;
     }
   } catch (error) {
+    if (APICallError.isInstance(error) && error.isRetryable) await obeyRetryAfter(error, signal);
     if (signal.aborted || error instanceof CallError || isRetryable(error)) throw error;
     // The provider's own message can name your account, so only the log has it.
     console.error(`The model failed: ${String(error)}`);
@@ -51,6 +54,17 @@ async function* ask(model: Model, request: Request, step: StreamStep<Part>): Asy
       'The model rejected the request. If that happens again, start a new chat.',
     );
   }
+}
+
+/** The failed attempt lasts as long as the provider has asked, so neither a retry nor a sweep comes earlier. */
+async function obeyRetryAfter({ responseHeaders }: APICallError, signal: AbortSignal): Promise<void> {
+  const secondsOrDate = responseHeaders?.['retry-after'] ?? '0';
+  const delayMs = isNaN(Number(secondsOrDate))
+    ? Date.parse(secondsOrDate) - Date.now()
+    : 1_000 * Number(secondsOrDate);
+  if (delayMs > maxRetryAfterMs)
+    throw new CallError('model-busy', 'The model is busy. Please ask again later.');
+  if (delayMs > 0) await sleep(delayMs, undefined, { signal });
 }
 
 /** Keeps tool calls from the SDK until the reply is recorded to its end, so that those of a draft never run. */

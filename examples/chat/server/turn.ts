@@ -12,19 +12,16 @@ import { supportAgent } from './agent.ts';
 import type { AnswerMetadata } from './messages.ts';
 import { isRestart } from './recorded-model.ts';
 
-/**
- * Streams the agent's answer, until it is complete or needs an approval, and puts it into `history`. After a decision, it continues the last
- * message. After Stop, it stores as much as was read.
- */
+/** Streams the agent's answer, until it is complete or needs an approval, and adds it to `history`. After Stop, it stores as much as was read. */
 export async function* turn(history: UIMessage[], call: Call): AsyncGenerator<UIMessageChunk> {
   const turnId = await call.step('id', () => generateId(), { keyTtlMs: Infinity });
   const sent: UIMessageChunk[] = [];
   const send = (chunk: UIMessageChunk) => (sent.push(chunk), chunk);
-  const continued = history.at(-1)?.role === 'assistant' ? history.at(-1) : undefined;
+  const metadata: AnswerMetadata = { failure: 'The answer was stopped.' };
   const loop = new AbortController();
   try {
-    yield send({ type: 'start', messageId: continued?.id ?? turnId });
-    const { stream } = await supportAgent(call, history).stream({
+    yield send({ type: 'start', messageId: turnId });
+    const { stream } = await supportAgent(call).stream({
       messages: await convertToModelMessages(history, { ignoreIncompleteToolCalls: true }),
       abortSignal: loop.signal,
     });
@@ -35,15 +32,16 @@ export async function* turn(history: UIMessage[], call: Call): AsyncGenerator<UI
         yield send({ ...chunk, approvalId: `${turnId}-${sent.length}` });
       else yield send(chunk);
     }
+    delete metadata.failure;
   } catch (error) {
     if (!(error instanceof CallError)) throw error;
-    // A handler that throws changes no state, so the conversation would forget this turn's refund.
-    const messageMetadata: AnswerMetadata = { failure: error.message };
-    yield send({ type: 'message-metadata', messageMetadata });
+    // A handler that throws changes no state, so the conversation would lose the answer so far.
+    metadata.failure = error.message;
+    yield { type: 'message-metadata', messageMetadata: metadata };
   } finally {
     loop.abort();
-    const at = continued ? history.length - 1 : history.length;
+    const at = history.length;
     const stream = createUIMessageStream({ execute: ({ writer }) => sent.forEach(writer.write) });
-    for await (const answer of readUIMessageStream({ message: continued, stream })) history[at] = answer;
+    for await (const answer of readUIMessageStream({ stream })) history[at] = { ...answer, metadata };
   }
 }

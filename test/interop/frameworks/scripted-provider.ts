@@ -14,8 +14,8 @@ export interface Completion {
   /** @param id by default a new one, as a real model draws it */
   useTool(name: string, input: object, id?: string): void;
   end(finishReason?: string): void;
-  /** Answers with an HTTP error, which the SDK may retry without a delay. */
-  reject(status: number): void;
+  /** Answers with an HTTP error, which the SDK may retry without a delay by default. */
+  reject(status: number, headers?: Record<string, string>): void;
   /** Reports an error inside a reply that has begun. */
   fail(type: string): void;
 }
@@ -47,10 +47,8 @@ export async function nextCompletion(): Promise<Completion> {
       send({ delta: {}, finish_reason: finishReason });
       response.end('data: [DONE]\n\n');
     },
-    reject(status) {
-      response
-        .writeHead(status, { 'retry-after-ms': '0' })
-        .end('{"error":{"message":"rejected on purpose"}}');
+    reject(status, headers = { 'retry-after-ms': '0' }) {
+      response.writeHead(status, headers).end('{"error":{"message":"rejected on purpose"}}');
     },
     fail(type) {
       response.end(`data: ${JSON.stringify({ error: { type, message: 'failed on purpose' } })}\n\n`);

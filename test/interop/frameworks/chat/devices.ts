@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { until } from '@rserpool/testkit/until';
 import type { Page } from 'playwright-core';
-import { connect } from 'rserpool/rpc/browser';
+import { abandon, connect } from 'rserpool/rpc/browser';
 import type { Site } from '../../../../examples/chat/demo/site.ts';
 import {
   approve,
@@ -59,16 +59,44 @@ export async function continueElsewhere(site: Site): Promise<void> {
   await finish(phone, await ask(phone, 'Hello from the phone?'), 'A second browser continues the chat.');
   await rests(laptop);
 
-  // The laptop is open and idle, and finds the answer that has lost both its page and its server.
-  const lookup = await ask(phone, 'Does the laptop finish this?');
-  await startLookup(phone, lookup);
+  await startLookup(phone, await ask(phone, 'Does the laptop see this?'));
   await laptop.getByText('The agent is answering').waitFor();
+  releaseTool();
+  await finish(phone, await prompted(), "A second browser shows the first one's answer.");
+  await rests(laptop);
+  await close(phone);
+  await close(laptop);
+}
+
+/** Needs a site that sweeps. */
+export async function sweepLostAnswer(site: Site): Promise<void> {
+  const phone = await openNewChat(site);
+  await startLookup(phone, await ask(phone, 'Who finishes an answer without a page and a server?'));
   await close(phone);
   await site.servers.killAll();
   await until(() => shop.count('lookUpOrder') === 2);
   releaseTool();
-  await finish(laptop, await prompted(), "A second browser finishes the first one's answer.");
-  await close(laptop);
+  await finishUnseen(site, 'The sweep finishes the answer.');
+  const returned = await openDevice(site.url);
+  await finish(
+    returned,
+    await ask(returned, 'And the next?'),
+    'The next answer is no repeat of the swept one.',
+  );
+  await close(returned);
+}
+
+/** Ends the model's reply while no tab is open. */
+async function finishUnseen(site: Site, text: string): Promise<void> {
+  const reply = await prompted();
+  transcript.push(text);
+  reply.say(text);
+  reply.end();
+  const list = await openDevice(`${site.url}/?user=manager`);
+  await list.getByRole('link', { name: /ada.*answered/ }).click();
+  await rests(list);
+  await close(list);
+  console.log(text);
 }
 
 export async function approveThroughOutages(site: Site): Promise<void> {
@@ -122,66 +150,55 @@ export async function approveThroughOutages(site: Site): Promise<void> {
   assert.doesNotMatch(stored, /whatever is killed|R-101/);
 }
 
+async function startRefund(site: Site, question: string): Promise<Page> {
+  await askAndLeave(site, question);
+  const manager = await openRequest(site);
+  await approve(manager);
+  return manager;
+}
+
 export async function closeManagersTab(site: Site): Promise<void> {
-  async function startRefund(question: string): Promise<Page> {
-    await askAndLeave(site, question);
-    const manager = await openRequest(site);
-    await approve(manager);
-    return manager;
-  }
-
-  await close(await startRefund('Does the server finish alone?'));
+  await close(await startRefund(site, 'Does the server finish the refund alone?'));
   releaseTool();
-  const alone = await prompted();
-  transcript.push('The answer ends without any tab.');
-  alone.say(transcript.at(-1) ?? '');
-  alone.end();
   const list = await openDevice(`${site.url}/?user=manager`);
-  await list.getByRole('link', { name: /ada.*answered/ }).click();
-  await rests(list);
+  await list.getByRole('link', { name: /ada.*answer pending/ }).waitFor();
   await close(list);
-  assert.deepEqual(shop.requests, ['refund']);
-
-  await close(await startRefund('Does the customer finish it?'));
-  await killDatabase(() => site.servers.killAll());
   const customer = await openDevice(site.url);
+  const reply = await prompted();
+  reply.say('The answer ');
+  await shows(customer, 'The answer ');
+  await close(customer);
+  reply.say('ends without any tab.');
+  reply.end();
+  transcript.push('The answer ends without any tab.');
+  const returned = await openDevice(site.url);
+  await rests(returned);
+  await close(returned);
+  assert.deepEqual(shop.requests, ['refund']);
+}
+
+/** Needs a site that sweeps. */
+export async function sweepLostRefund(site: Site): Promise<void> {
+  await close(await startRefund(site, 'Who finishes a refund without a page and a server?'));
+  await killDatabase(() => site.servers.killAll());
   await until(() => shop.count('refund') === 2);
   releaseTool();
-  await finish(customer, await prompted(), 'The customer finishes what the manager has approved.');
+  const customer = await openDevice(site.url);
+  await finish(customer, await prompted(), 'The sweep finishes what the manager has approved.');
   await close(customer);
-  assertRefunds(1);
-
-  const manager = await startRefund('Does Stop hold for everybody?');
-  await click(manager, 'Stop');
-  transcript.push('stopped');
-  await rests(manager, 'Continue', 'Discard');
-  await close(manager);
-  await killDatabase(() => site.servers.killAll());
-  const returned = await openDevice(site.url);
-  await rests(returned, 'Continue', 'Discard');
-  assert.deepEqual(shop.requests, ['refund']);
-  transcript.pop();
-  releaseTool();
-  await click(returned, 'Continue');
-  await finish(returned, await prompted(), "The manager's Stop holds in the customer's browser.");
-  await close(returned);
   assertRefunds(1);
 }
 
+/** Needs a site that sweeps. */
 export async function outlastPatience(site: Site): Promise<void> {
-  await askAndLeave(site, 'Does the database stay away?');
-  const manager = await openRequest(site);
-  await approve(manager);
+  const manager = await startRefund(site, 'Does the database stay away?');
   await killDatabase(async () => {
     releaseTool();
+    await manager.getByText('taking longer than usual').waitFor();
     await manager.getByText('The database is not available').waitFor();
   });
-  await click(manager, 'Try again');
-  await finish(
-    manager,
-    await prompted(),
-    'After a long outage of the database, trying again pays nothing more.',
-  );
+  await click(manager, 'Reload');
+  await finish(manager, await prompted(), 'After a long outage of the database, the refund is paid once.');
   await close(manager);
   assertRefunds(1);
 }
@@ -196,14 +213,13 @@ export async function approveTwice(site: Site): Promise<void> {
   const loser = await Promise.any(
     managers.map((manager) =>
       manager
-        .getByText('not waiting for a decision')
+        .getByText('already decided')
         .waitFor()
         .then(() => manager),
     ),
   );
   await finish(managers[loser === managers[0] ? 1 : 0], last, 'Two approvals at once pay one refund.');
-  await click(loser, 'Try again');
-  await rests(loser);
+  await rests(loser, 'OK');
   await Promise.all(managers.map(close));
   assert.deepEqual(shop.requests, ['refund']);
 }
@@ -226,7 +242,12 @@ export async function rejectOthers(site: Site): Promise<void> {
   await assert.rejects(chatAs('').history(), { code: 'signed-out' });
   const inbox = connect<{ customers(): string[] }>(`${site.url}/api/inbox`, headersOf('ada'));
   await assert.rejects(inbox.customers(), { code: 'forbidden' });
-  await close(await openRequest(site));
+  const manager = await openRequest(site);
   assertRefunds(0);
-  console.log('Only a manager decides, and sees the chats of others.');
+  await approve(manager);
+  for (const user of ['ada', 'manager']) await assert.rejects(abandon(chatAs(user)), { code: 'ABANDON' });
+  releaseTool();
+  await finish(manager, await prompted(), 'Only a manager decides, and no page abandons a refund.');
+  await close(manager);
+  assert.deepEqual(shop.requests, ['refund']);
 }

@@ -21,6 +21,7 @@ import {
   shows,
   startLookup,
   startNewChat,
+  stopAnswer,
   transcript,
 } from './script.ts';
 
@@ -56,7 +57,9 @@ export async function interruptEverywhere(page: Page, event: string): Promise<vo
   await rests(page, 'Approve', 'Deny');
   assertRefunds(0);
   await approve(page);
-  await repeat('refund');
+  // A refund goes on without its page.
+  if (event === 'Reload') await click(page, event).then(releaseTool);
+  else await repeat('refund');
 
   const last = await restart(await prompted());
   last.say('Another draft');
@@ -64,20 +67,19 @@ export async function interruptEverywhere(page: Page, event: string): Promise<vo
   await finish(page, await restart(last), `${event} at each point: the refund is paid once.`);
   await click(page, event);
   await rests(page);
-  assert.deepEqual(shop.requests, ['lookUpOrder', 'lookUpOrder', 'refund', 'refund']);
+  assert.deepEqual([shop.count('lookUpOrder'), shop.count('refund')], [2, event === 'Reload' ? 1 : 2]);
   assertRefunds(1);
   assert.equal(await page.locator('b, img').count(), 0);
 }
 
 /** @param events what follows each Stop. The answer must not go on until the user asks for it. */
 export async function stopEverywhere(page: Page, events: string[]): Promise<void> {
-  async function stop(...buttons: string[]): Promise<void> {
+  async function stop(): Promise<void> {
     const requests = shop.requests.length;
-    await click(page, 'Stop');
-    await rests(page, ...buttons);
+    await stopAnswer(page);
     for (const event of events) {
       await click(page, event);
-      await rests(page, ...buttons);
+      await rests(page);
     }
     assert.equal(shop.requests.length, requests);
   }
@@ -94,21 +96,16 @@ export async function stopEverywhere(page: Page, events: string[]): Promise<void
   await stop();
   await speaking.closed;
 
-  await startLookup(page, await ask(page, 'Stop in each tool?'));
-  await stop('Continue', 'Discard');
-  await click(page, 'Continue');
-  await until(() => shop.count('lookUpOrder') === 2);
-  releaseTool();
-
-  await requestRefund(page, await prompted());
-  assert.equal(await page.getByRole('button', { name: 'Stop' }).count(), 0);
-  await approve(page);
+  const looking = await ask(page, 'Stop in the lookup?');
+  looking.say('This text stays.');
+  transcript.push('This text stays.');
+  await startLookup(page, looking);
   transcript.push('stopped');
-  await stop('Continue', 'Discard');
-  await page.getByText('may have been paid').waitFor();
-  transcript.pop();
-  await click(page, 'Continue');
-  await until(() => shop.count('refund') === 2);
+  await stop();
+
+  await requestRefund(page, await ask(page, 'Stop in the refund?'));
+  await approve(page);
+  assert.equal(await page.getByRole('button', { name: /Stop|Discard/ }).count(), 0);
   releaseTool();
 
   const last = await prompted();
@@ -127,11 +124,6 @@ export async function stopEverywhere(page: Page, events: string[]): Promise<void
 
 export async function discardAndDeny(page: Page): Promise<void> {
   await startNewChat(page);
-  await startLookup(page, await ask(page, 'Discard the lookup?'));
-  await click(page, 'Stop');
-  await click(page, 'Discard');
-  await endsEarly(page, 'The answer was discarded.');
-
   await requestRefund(page, await ask(page, 'Deny the refund?'));
   await become(page, 'manager');
   await click(page, 'Deny');
@@ -139,26 +131,16 @@ export async function discardAndDeny(page: Page): Promise<void> {
   await finish(page, await prompted(), 'A denied refund is not paid.');
   assertRefunds(0);
 
-  await requestRefund(page, await ask(page, 'Discard the refund?'));
+  await requestRefund(page, await ask(page, 'Discard the answer after the refund?'));
   await approve(page);
-  await click(page, 'Stop');
+  releaseTool();
+  for (const status of [500, 500, 500]) (await prompted()).reject(status);
   await click(page, 'Discard');
-  transcript.push('error');
   await endsEarly(page, 'The answer was discarded.');
   const told = await ask(page, 'Was it paid?');
-  assert.match(told.messages.findLast(({ role }) => role === 'tool')?.content ?? '', /outcome is unknown/);
-  await finish(page, told, 'The model is told that the outcome of a discarded refund is unknown.');
-  assert.deepEqual(shop.requests, ['lookUpOrder', 'refund']);
-
-  shop.reset();
-  await requestRefund(page, await ask(page, 'Is the call abandoned, and the answer then continued?'));
-  await approve(page);
-  await click(page, 'Stop');
-  await page.route('**/discard', (route) => route.fulfill({ status: 429 }), { times: 1 });
-  for (const name of ['Discard', 'Try again', 'Continue']) await click(page, name);
-  await until(() => shop.count('refund') === 2);
-  releaseTool();
-  await finish(page, await prompted(), 'One approval pays one refund, even in two calls.');
+  assert.match(told.messages.findLast(({ role }) => role === 'tool')?.content ?? '', /R-101/);
+  await finish(page, told, 'The page and the model know the refund of a discarded answer.');
+  assert.deepEqual(shop.requests, ['refund']);
   assertRefunds(1);
 }
 

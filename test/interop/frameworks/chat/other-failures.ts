@@ -98,11 +98,11 @@ export async function useSeveralTools(page: Page): Promise<void> {
   transcript.push('done', 'error', 'error');
   const pair = await prompted();
   pair.useTool('refund', refund, 'call_0');
-  transcript.push('needs approval');
+  transcript.push('pending');
   await requestRefund(page, pair, 'call_1');
   await become(page, 'manager');
   await click(page, 'Approve');
-  await until(async () => (await read(page)).at(-2) !== 'needs approval');
+  await until(async () => (await read(page)).at(-2) !== 'pending');
   await click(page, 'Approve');
   transcript.splice(-2, 2, 'done', 'done');
   await requestRefund(page, await prompted(), 'call_0');
@@ -121,9 +121,9 @@ export async function duplicateTab(page: Page): Promise<void> {
   await requestRefund(page, await ask(page, 'Does a duplicated tab pay again?'));
   await approve(page);
   const [copy] = await Promise.all([page.waitForEvent('popup'), page.evaluate('void open(location.href)')]);
-  await copy.getByRole('button', { name: 'Stop' }).waitFor();
+  await copy.getByText('The refund is approved').waitFor();
   releaseTool();
-  await finish(page, await prompted(), 'The first tab keeps its answer.');
+  await finish(page, await prompted(), 'Two tabs get one refund and one answer.');
   await rests(copy);
   await copy.close();
   assertRefunds(1);
@@ -161,6 +161,18 @@ export async function useMockModel(page: Page): Promise<void> {
   assert.deepEqual((await read(page)).slice(0, 3), [...beforeLookup, 'done']);
   assertRefunds(1);
   console.log('The mock model refunds once through a reload and a kill.');
+}
+
+export async function talkInPieces(page: Page): Promise<void> {
+  for (const questions of [
+    ['I want a refund', '1002'],
+    ['What was in order 1002?', 'Yes, please refund it'],
+  ]) {
+    await startNewChat(page);
+    for (const question of questions) await send(page, question);
+    await page.getByText('A manager has to approve the refund of $24.00 for order 1002').waitFor();
+  }
+  console.log("The mock model takes the order's number and the wish from different questions.");
 }
 
 export async function pressBackAfterClearing(page: Page): Promise<void> {

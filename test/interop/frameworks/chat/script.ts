@@ -18,6 +18,8 @@ const onlyOnPage = new Set(['stopped']);
 export const shop = {
   /** The tool whose replies are held back, after its effect. */
   held: undefined as string | undefined,
+  /** The tool whose requests get status 500, after its effect. */
+  failing: undefined as string | undefined,
   /** How long each reply takes at least. */
   replyMs: 0,
   requests: [] as string[],
@@ -26,6 +28,7 @@ export const shop = {
     shop.requests.push(tool);
     await sleep(shop.replyMs);
     await until(() => shop.held !== tool);
+    if (shop.failing === tool) throw new Error('failed on purpose');
   },
   reset(): void {
     shop.requests = [];
@@ -69,6 +72,7 @@ export async function become(page: Page, user: keyof typeof addresses): Promise<
 
 export async function startNewChat(page: Page): Promise<void> {
   await become(page, 'customer');
+  page.once('dialog', (dialog) => void dialog.accept());
   await click(page, 'New chat');
   await page.locator('.welcome').waitFor();
   transcript.length = 0;
@@ -118,7 +122,7 @@ export async function startLookup(page: Page, completion: Completion): Promise<v
 export async function requestRefund(page: Page, completion: Completion, id?: string): Promise<void> {
   completion.useTool('refund', refund, id);
   completion.end();
-  transcript.push('needs approval');
+  transcript.push('pending');
   await shows(page);
   await page.locator('[aria-busy=false]').waitFor();
 }
@@ -130,7 +134,7 @@ export async function approve(page: Page): Promise<void> {
   await become(page, 'manager');
   await click(page, 'Approve');
   transcript.pop();
-  await shows(page, 'running');
+  await shows(page, 'pending');
   await until(() => shop.count('refund') > earlier);
 }
 
@@ -152,6 +156,11 @@ export async function endsEarly(page: Page, failure: string): Promise<void> {
   transcript.push(failure);
   await rests(page);
   console.log(failure);
+}
+
+export async function stopAnswer(page: Page): Promise<void> {
+  await click(page, 'Stop');
+  await endsEarly(page, 'The answer was stopped.');
 }
 
 /** The shop's own record, which does not depend on what the agent believes. */

@@ -31,9 +31,12 @@ const models = {
   mock: { MODEL: '' },
 };
 
-/** All sites share the database. */
-export function startSiteWith(model: keyof typeof models, { wordMs = 0 } = {}): Promise<Site> {
-  Object.assign(process.env, models[model], { WORD_MS: String(wordMs) });
+/** All sites share the database. A sweep would race with a scenario's own clicks, so by default none comes in time. */
+export function startSiteWith(
+  model: keyof typeof models,
+  { wordMs = 0, sweepMs = 2 * limitMs } = {},
+): Promise<Site> {
+  Object.assign(process.env, models[model], { WORD_MS: String(wordMs), SWEEP_MS: String(sweepMs) });
   return startSite({ port: 0, databaseUrl: postgres.url, delayReply: shop.delayReply });
 }
 

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { CallError } from 'rserpool/rpc';
 import { testPool } from 'rserpool/rpc/testing';
-import { refunds } from '../../../../examples/chat/demo/shop.ts';
 import { MemoryStore } from '../../../../packages/rpc/test/named/memory-store.ts';
 import { assertRefunds, shop } from './script.ts';
 
@@ -52,14 +51,11 @@ export async function stopAtEachItem(siteUrl: string): Promise<void> {
       await readAnswer();
     }
 
-    // After a clean stop, the conversation has the result of every tool that has run.
-    const parts = await lastParts();
-    assert.equal(
-      parts.filter(({ state }) => state === 'output-available').length,
-      new Set(shop.requests).size,
-      `item ${wanted}`,
-    );
-    assertRefunds(Math.min(refunds.size, 1));
+    // The conversation knows of a refund exactly if the shop has paid it.
+    const parts = (await session.history()).flatMap((message) => message.parts);
+    const paid = parts.filter(({ approval, state }) => approval && state === 'output-available');
+    assertRefunds(paid.length);
+    assert.deepEqual(paid.length, shop.count('refund'), `item ${wanted}`);
     return items >= wanted;
   }
 
@@ -68,6 +64,6 @@ export async function stopAtEachItem(siteUrl: string): Promise<void> {
   assertRefunds(1);
   await pool.close();
   console.log(
-    `After Stop at each of ${item - 1} items, no tool has run without the conversation knowing it.`,
+    `After Stop at each of ${item - 1} items, no refund was paid without the conversation knowing it.`,
   );
 }
