@@ -212,12 +212,9 @@ export class KeptState {
     if (changed.length === 0) return undefined;
     const { unfinished } = this.#openCalls;
     const makesRoom = unfinished?.overflow !== undefined && isShortening(this.#fields, fields);
-    if (unfinished !== undefined && unfinished.overflow !== 'shortened' && !makesRoom)
-      return blockedBy(unfinished);
+    if (unfinished !== undefined && !makesRoom) return blockedBy(unfinished);
     const failure = this.#checkSize(fields);
     if (failure !== undefined) return failure;
-    if (unfinished !== undefined)
-      this.setOpenCalls({ unfinished: makesRoom ? { ...unfinished, overflow: 'shortened' } : undefined });
     for (const name of changed) this.#changed.add(name);
     // Streams still refer to the old texts, so an equal copy would double the memory.
     for (const [name, text] of this.#fields)
@@ -258,7 +255,7 @@ export class KeptState {
    */
   save(session: CookieSender, joins: boolean, history?: string): void {
     this.#sentNumber = this.#number;
-    this.#fitFinishedKeys();
+    this.fitFinishedKeys();
     if (joins && this.#saveChange(session)) return;
     const whole = this.#cookieOf(undefined, history);
     session.sendCookie(whole);
@@ -277,7 +274,7 @@ export class KeptState {
   }
 
   /** The cookie has to fit into a message, and the fields go first. */
-  #fitFinishedKeys(): void {
+  fitFinishedKeys(): void {
     const { finished } = this.#openCalls;
     if (finished === undefined) return;
     const roomBytes = maxValueBytes - extraBytesOf(finished);

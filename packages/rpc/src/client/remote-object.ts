@@ -56,6 +56,10 @@ export class RemoteMethods implements ProxyHandler<object> {
     this.#hooked = parts.pool.hooks && new HookedCalls(parts.pool.hooks);
   }
 
+  get pool(): CallTarget['pool'] {
+    return this.#parts.pool;
+  }
+
   get isNamed(): boolean {
     return this.#parts.session instanceof NamedSession;
   }
@@ -109,7 +113,7 @@ export class RemoteMethods implements ProxyHandler<object> {
 
   async #close(): Promise<void> {
     const { pool, session } = this.#parts;
-    if (session === undefined) return pool.close();
+    if (session === undefined) return pool.close?.();
     const closed = new Promise<void>((resolve) => {
       if (session instanceof NamedSession) return session.close(resolve);
       session.close();

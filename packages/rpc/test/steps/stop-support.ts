@@ -61,7 +61,7 @@ export async function chatAt(
       .newClient({ store: new MemoryStore() })
       .session({ id: 'chat' });
   if (client.includes('named')) {
-    const named = { ...options, store: new MemoryStore(), owner: () => 'ada' };
+    const named = { ...options, store: new MemoryStore(), owner: () => 'ada', abandonable: ['ask'] };
     const { open } = appOf<new () => object>(client === 'named browser' ? 3 : Infinity, named, service);
     return open().session({ id: 'chat' }) as unknown as Chat;
   }
