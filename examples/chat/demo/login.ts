@@ -13,6 +13,9 @@ export function signIn(): { user: User | undefined; authorization: string } {
   return { user: userOf(authorization), authorization };
 }
 
+/** For the server's own calls. */
+export const serviceAuthorization = 'Bearer manager';
+
 /** For the server. */
 export function userOf(authorization: string | undefined): User | undefined {
   const [, name] = /^Bearer (\w{1,64})$/.exec(authorization ?? '') ?? [];

@@ -19,6 +19,8 @@ async function authorize(call: Call, next: () => Promise<unknown>): Promise<unkn
 export const chatRoute = handler(Conversation, {
   pool: 'chats',
   methods: ['history', 'ask', 'decide', 'answer', 'discard', 'forget'],
+  // An answer pays nothing, so a page may discard it. It can never abandon `decide`.
+  abandonable: ['answer'],
   inputs,
   store,
   around: authorize,
