@@ -1,3 +1,4 @@
+import { finishMethod } from '@rserpool/rpc-engine';
 import { ErrorCode } from '@rserpool/pool';
 import { checkOptions, waitFor } from '@rserpool/pool/internal';
 import { messageOf } from '@rserpool/runtime';
