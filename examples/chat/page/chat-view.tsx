@@ -21,9 +21,9 @@ export function ChatView({ chat, title }: { chat: SupportChat; title: string }):
   const canAsk = !isManager && status === 'ready' && !activity && awaited(messages) === 'question';
 
   function statusText(): string {
-    if (isReconnecting || polled.error) return 'Reconnecting…';
     if (isBusy && activity === 'stopping')
       return isStalled ? 'Stop has not reached the server yet…' : 'Stopping…';
+    if (isReconnecting || polled.error) return 'Reconnecting…';
     if (isStalled) return 'This is taking longer than usual…';
     return text.trim() !== '' && !canAsk ? 'You can send this once the last question is settled.' : '';
   }

@@ -245,7 +245,8 @@ export async function rejectOthers(site: Site): Promise<void> {
   const manager = await openRequest(site);
   assertRefunds(0);
   await approve(manager);
-  for (const user of ['ada', 'manager']) await assert.rejects(abandon(chatAs(user)), { code: 'access-denied' });
+  for (const user of ['ada', 'manager'])
+    await assert.rejects(abandon(chatAs(user)), { code: 'access-denied' });
   releaseTool();
   await finish(manager, await prompted(), 'Only a manager decides, and no page abandons a refund.');
   await close(manager);

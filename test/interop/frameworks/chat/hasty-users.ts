@@ -117,7 +117,7 @@ export async function stopOffline(page: Page): Promise<void> {
   await shows(page);
   await page.route('**/api/**', (route) => route.abort());
   await click(page, 'Stop');
-  await page.getByText('Stopping…').waitFor();
+  await page.getByText('Stop has not reached the server').waitFor();
   await page.unrouteAll();
   await endsEarly(page, 'The answer was stopped.');
 

@@ -92,7 +92,7 @@ export async function refuseRefund(page: Page): Promise<void> {
   await click(page, 'Approve');
   transcript.push('error');
   const told = await prompted();
-  assert.equal(told.messages.at(-1)?.content, 'That is more than was paid.');
+  assert.equal(told.messages.at(-1)?.content, '{"error":"That is more than was paid."}');
   await finish(page, told, 'The model is told why the shop has rejected a refund.');
   assertRefunds(0);
 }
