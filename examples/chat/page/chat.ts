@@ -121,6 +121,7 @@ export class SupportChat extends Chat<UIMessage> {
       const { id, approved } = action;
       await this.#session.decide({ id, approved }, { key: id }).catch((error: unknown) => {
         if (!(error instanceof CallError) || error.code !== 'duplicate-key') throw error;
+        if ((error.data as { first: string }).first === 'succeeded') return; // with the same decision
         throw new CallError('not-pending', 'Somebody has already decided this request.');
       });
     } else if (action.name === 'discard' || action.name === 'forget') {

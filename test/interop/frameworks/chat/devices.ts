@@ -209,17 +209,8 @@ export async function approveTwice(site: Site): Promise<void> {
   // Both have clicked before either decision can be stored.
   await killDatabase(() => Promise.all(managers.map((manager) => click(manager, 'Approve'))));
   transcript.splice(-1, 1, 'done');
-  const last = await prompted();
-  const loser = await Promise.any(
-    managers.map((manager) =>
-      manager
-        .getByText('already decided')
-        .waitFor()
-        .then(() => manager),
-    ),
-  );
-  await finish(managers[loser === managers[0] ? 1 : 0], last, 'Two approvals at once pay one refund.');
-  await rests(loser, 'OK');
+  await finish(managers[0], await prompted(), 'Two approvals at once pay one refund.');
+  await rests(managers[1]);
   await Promise.all(managers.map(close));
   assert.deepEqual(shop.requests, ['refund']);
 }
