@@ -1,6 +1,6 @@
 // One instance of the server. On SIGTERM, its routes drain, and pages take their answers to another instance.
 import { createServer } from 'node:http';
-import { setInterval } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { nodeListener, sweep } from 'rserpool/rpc/handler';
 import { serviceAuthorization } from '../demo/login.ts';
 import { chatRoute, inboxRoute } from './route.ts';
@@ -14,7 +14,9 @@ process.on('disconnect', () => process.exit());
 
 // Finishes the refunds and answers that have lost their server, or whose shop or model has failed.
 const meta = { 'http.authorization': serviceAuthorization };
-for await (const _ of setInterval(Number(process.env['SWEEP_MS'] ?? 5_000)))
+for (;;) {
+  await sleep(Number(process.env['SWEEP_MS'] ?? 5_000));
   await sweep(chatRoute, { meta }).catch((error: unknown) =>
     console.error(`The sweep has failed: ${String(error)}`),
   );
+}

@@ -175,6 +175,7 @@ export async function closeManagersTab(site: Site): Promise<void> {
   await rests(returned);
   await close(returned);
   assert.deepEqual(shop.requests, ['refund']);
+  console.log("The refund and its answer outlive the manager's and the customer's tabs.");
 }
 
 /** Needs a site that sweeps. */
