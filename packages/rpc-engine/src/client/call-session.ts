@@ -301,7 +301,7 @@ export class CallSession implements CallOwner {
     else if (!link.hasRoomFor(this) || !this.#hasOutlivedLoss(link, call)) return false;
     else if (call.needsMethod && link.welcome?.methods.includes(call.method) === false)
       return this.#seekMethod(call, link);
-    else if (call.order.named?.finishes === true && link.welcome?.keepsCallers !== true)
+    else if (call.order.named?.finishes !== undefined && link.welcome?.keepsCallers !== true)
       call.fail(cannotFinish(call.method));
     else return this.#send(call, link);
     return true;

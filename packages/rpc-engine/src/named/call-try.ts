@@ -1,6 +1,7 @@
 // What one try of a call in a named session passes on to the next, which may be at another holder.
 import type { LossCounts } from '@rserpool/pool-engine/internal';
 import type { CallPosition } from '../client/call-order.ts';
+import type { FinishingMode } from './named-protocol.ts';
 import type { CallCount } from './session-entry.ts';
 
 /** One try of a call, at one holder. */
@@ -22,7 +23,7 @@ export interface CallTry {
   /** It resumes that call because it repeats its method and input, so its caller is the first one. */
   readonly isRepeat?: boolean | undefined;
   /** It resumes that call unasked, and nobody waits for the answer. */
-  readonly finishes?: boolean | undefined;
+  readonly finishes?: FinishingMode | undefined;
   readonly position?: CallPosition | undefined;
   /** Defined if credit is given ahead of the reader: the items that it is through with. Steps then wait for `NamedCall.confirmRead`. */
   readonly itemsRead?: number | undefined;

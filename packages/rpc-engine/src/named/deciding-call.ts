@@ -119,7 +119,7 @@ export abstract class DecidingCall extends StoreCall implements Writer, QueuedWr
     const { resumes, isRepeat, finishes } = this.attempt;
     const isResumed = resumes !== undefined && isRepeat !== true;
     if (!this.isStream) return isResumed || this.isUnattended;
-    return finishes === true || (isResumed && this.order.page === undefined);
+    return finishes !== undefined || (isResumed && this.order.page === undefined);
   }
 
   get isAwaited(): boolean {

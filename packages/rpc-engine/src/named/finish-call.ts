@@ -3,7 +3,9 @@ import type { CallFailure } from '../call-failures.ts';
 import type { CallObserver, CallOrder, CallOutcome } from '../client/call-order.ts';
 import { randomName } from '../server/session-history.ts';
 import { encodeValue } from '../values.ts';
+import type { NamedCall } from './named-call.ts';
 import { unfinishedMethod } from './named-protocol.ts';
+import type { FinishingMode } from './named-protocol.ts';
 import { isFinishable } from './session-entry.ts';
 import { StoreCall } from './store-call.ts';
 import type { FoundCall } from './upkeep-call.ts';
@@ -31,21 +33,29 @@ export class FinishCall extends StoreCall {
     if (open === undefined || !isFinishable(open, this.nowMs)) return this.end({ result: false });
     const { meta, page, maxDeliveryAttempts } = this.order;
     const common = { meta, page, maxDeliveryAttempts };
-    const session = this.home.sibling();
     const onFound = (outcome: CallOutcome): void => {
       if (!('result' in outcome)) return this.end(outcome);
       const found = outcome.result as FoundCall | undefined;
       if (found !== undefined && found.id !== open.id) return this.end({ result: false });
       if (found?.isPermitted !== true) return this.#onHidden(open.id);
-      const order = { ...common, method: found.method, input: encodeValue(found.input, 'input') };
-      const attempt = { caller: randomName(this.host), tries: 0, resumes: open.id, finishes: true };
-      const call = session.call(
-        order,
-        this.#observerOf((last) => this.end(call.hasEnded ? { result: true } : last)),
-        attempt,
+      this.#resume(
+        open.id,
+        { ...common, method: found.method, input: encodeValue(found.input, 'input') },
+        'as-caller',
       );
     };
-    session.upkeep({ ...common, method: unfinishedMethod }, this.#observerOf(onFound));
+    this.home.sibling().upkeep({ ...common, method: unfinishedMethod }, this.#observerOf(onFound));
+  }
+
+  #resume(id: string, order: CallOrder, finishes: FinishingMode): void {
+    const onEnd = (outcome: CallOutcome): void => {
+      // A client that is closed ends the call before this has it.
+      if (call?.wasRejected === true && finishes === 'as-caller') this.#resume(id, order, 'for-caller');
+      else this.end(call?.hasEnded === true ? { result: true } : outcome);
+    };
+    const attempt = { caller: randomName(this.host), tries: 0, resumes: id, finishes };
+    let call: NamedCall | undefined = undefined;
+    call = this.home.sibling().call(order, this.#observerOf(onEnd), attempt);
   }
 
   /** The call has ended meanwhile, or the caller may not resume it. */

@@ -26,6 +26,8 @@ const stepsPatienceMs = 30_000;
 export class NamedCall extends DecidingCall implements RunOwner {
   /** The store has a state that this try has changed. */
   hasChanged = false;
+  /** The hooks or `owner` have rejected its last run. */
+  wasRejected = false;
   itemsRead: number | undefined;
   #run: NamedRun | undefined;
   #lastPending: PendingCall | undefined;
@@ -43,7 +45,7 @@ export class NamedCall extends DecidingCall implements RunOwner {
     super(home, order, observer, attempt);
     this.#position = attempt.position ?? { attempts: 0, items: 0 };
     this.itemsRead = attempt.itemsRead;
-    if (attempt.finishes === true) this.goOnAlone();
+    if (attempt.finishes !== undefined) this.goOnAlone();
   }
 
   get pending(): PendingCall | undefined {
@@ -231,6 +233,7 @@ export class NamedCall extends DecidingCall implements RunOwner {
       );
     const { outcome, verdict, open } = end;
     this.isFinished = pending?.isFinished === true;
+    this.wasRejected = verdict === undefined && 'failure' in outcome && outcome.failure.isReply === true;
     this.hasChanged = verdict === 'changed' || verdict === 'deleted';
     this.isOpen &&= !this.isFinished;
     if (verdict === undefined || open === undefined || this.isOpen || this.isFinished) this.end(outcome);

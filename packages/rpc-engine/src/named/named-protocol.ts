@@ -17,6 +17,15 @@ export function isHolderMethod(method: string): boolean {
   return method === unfinishedMethod || method === abandonMethod;
 }
 
+/**
+ * Whose `meta` the hooks get when a call is finished unasked.
+ *
+ * - `as-caller`: that of its first caller, so that they set up everything as for the first run.
+ * - `for-caller`: the finisher's, because they now reject the first caller, whose login may have expired. The method sees nothing of the
+ *   finisher. It may lack something of its caller, so no error ends the call.
+ */
+export type FinishingMode = 'as-caller' | 'for-caller';
+
 /** Part of each call of a named session. */
 export interface NamedHead {
   /** The call's id in the store. Its sealed answer opens only for the same one. */
@@ -27,8 +36,8 @@ export interface NamedHead {
   readonly isOfPage?: boolean | undefined;
   /** The holder gives credit ahead of the stream's reader. Steps then wait for `read` in a `held` message, and not for credit. */
   readonly readsAhead?: boolean | undefined;
-  /** The holder finishes the call unasked, for a later change or a sweep. The method must see nothing of that caller. */
-  readonly finishes?: boolean | undefined;
+  /** Defined if the holder finishes the call unasked, for a later change or a sweep. */
+  readonly finishes?: FinishingMode | undefined;
   /** The holder stores the keys that leave the state. */
   readonly movesKeys?: boolean | undefined;
   /** If the caller has chosen the key: what the state remembers of this call from the other kind of client. */

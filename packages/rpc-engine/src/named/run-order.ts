@@ -2,6 +2,7 @@
 import type { CallOrder, CallPosition, PageOrder } from '../client/call-order.ts';
 import { maxRememberedKeys } from '../server/finished-keys.ts';
 import type { CallKey } from './moved-keys.ts';
+import type { FinishingMode } from './named-protocol.ts';
 
 interface RunFacts extends Pick<PageOrder, 'losses' | 'itemsRead' | 'hasLeft' | 'leftAfter'> {
   readonly id: string;
@@ -9,7 +10,7 @@ interface RunFacts extends Pick<PageOrder, 'losses' | 'itemsRead' | 'hasLeft' | 
   readonly endedCount: number;
   readonly position: CallPosition;
   readonly hasDeadline: boolean;
-  readonly finishes: boolean | undefined;
+  readonly finishes: FinishingMode | undefined;
 }
 
 export function orderOfRun(

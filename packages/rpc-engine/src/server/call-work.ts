@@ -8,7 +8,7 @@ import type { EncodedValue } from '../values.ts';
 import { CallIdentity } from './call-identity.ts';
 import { CallProgress } from './call-progress.ts';
 import type { ClientLink } from './client-link.ts';
-import { entryOfStop } from './finished-keys.ts';
+import { entryOfNoChange, entryOfStop } from './finished-keys.ts';
 import type { HostedCall, HostedSession } from './hosted-session.ts';
 import { Journal } from './journal.ts';
 import { claimHeldJournal, claimNewJournal } from './journal-claim.ts';
@@ -257,7 +257,12 @@ export class CallWork {
     const { type } = last;
     // Before a session has a token, its keys need no history. But a stream may outlast the first save.
     const isRecorded = this.#call.head.key !== undefined || this.#isStream || this.#hasCheckpoint;
-    const hasChanged = this.#hasCommittedChange || this.#hasCheckpoint || this.#spendsKey;
+    const hasChanged = this.#hasCommittedChange || this.#hasCheckpoint;
+    if (type === 'result' && this.#spendsKey && !hasChanged) {
+      const { keyEntry } = this.identity;
+      const entry = keyEntry && this.access?.deletesSession !== true ? entryOfNoChange(keyEntry) : keyEntry;
+      this.#rememberKey(entry, last, { wasStopped: false });
+    }
     if (!isRecorded || !(hasChanged || this.#hasOutsideEffect)) return undefined;
     if (type === 'result' && hasChanged)
       this.#rememberKey(this.identity.keyEntry, last, {

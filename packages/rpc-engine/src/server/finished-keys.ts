@@ -25,10 +25,12 @@ const stoppedMark = '...';
 const spentMark = '!!!';
 /** Such a call has compensated nothing, so it may run again with the same idempotency keys. The other kind of client would get other ones. */
 const repeatableMark = '~~~';
+/** The same for a call that has returned without a change. It may have refused, so a repeat must not take it for done. */
+const unchangedMark = '===';
 /** A key that has left the state begins with a name of this length. */
 export const movedNameLength = 12;
 
-export type FirstCall = 'succeeded' | 'other-input' | 'stopped' | 'failed';
+export type FirstCall = 'succeeded' | 'unchanged' | 'other-input' | 'stopped' | 'failed';
 
 /** The last answer of a call that a step has made, with its value as text. Of any other call, only the code of an error is kept. */
 export type KeptAnswer = readonly [entry: string, type: 'result' | 'error' | 'code', text: string];
@@ -56,6 +58,10 @@ export function entryOfStop(successEntry: string): string {
   return withEnding(successEntry, stoppedMark);
 }
 
+export function entryOfNoChange(successEntry: string): string {
+  return withEnding(successEntry, unchangedMark);
+}
+
 export function entryOfNamedFailure(successEntry: string, isRepeatable: boolean): string {
   return withEnding(successEntry, isRepeatable ? repeatableMark : spentMark);
 }
@@ -69,6 +75,7 @@ export function firstCallOf(own: string, found: string): FirstCall {
   const ending = found.slice(nameLength - entryLength);
   if (ending === spentMark || ending === repeatableMark) return 'failed';
   if (ending === stoppedMark) return 'stopped';
+  if (ending === unchangedMark) return 'unchanged';
   return own.endsWith(ending) ? 'succeeded' : 'other-input';
 }
 
@@ -76,7 +83,7 @@ export function firstCallOf(own: string, found: string): FirstCall {
 export function movedForm(digest: Digest, entry: string): string {
   const name = digest(encodeUtf8(entry.slice(0, nameLength))).slice(0, movedNameLength);
   const ending = entry.slice(nameLength);
-  const isMark = ending === stoppedMark || ending === spentMark;
+  const isMark = [stoppedMark, spentMark, unchangedMark].includes(ending);
   return name + (isMark ? ending : digest(encodeUtf8(entry)).slice(0, ending.length));
 }
 

@@ -112,8 +112,8 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     return this.isNamed && this.head.named?.checks === true;
   }
 
-  get isFinishing(): boolean {
-    return this.isNamed && this.head.named?.finishes === true;
+  get finishing(): ServedCall['finishing'] {
+    return this.isNamed ? this.head.named?.finishes : undefined;
   }
 
   get upload(): string | undefined {

@@ -34,6 +34,9 @@ export interface Repeat {
   readonly answer: LastAnswer | undefined;
 }
 
+/** A step that repeats such a call gets its first answer, if that is kept. */
+const answeredCalls: readonly FirstCall[] = ['succeeded', 'unchanged', 'failed'];
+
 export function repeatOf(finished: FinishedKeys, head: CallHead, identity: CallIdentity): Repeat | undefined {
   const entry = identity.keyEntry;
   if (entry === undefined) return undefined;
@@ -42,7 +45,7 @@ export function repeatOf(finished: FinishedKeys, head: CallHead, identity: CallI
   const found = byKey ?? entryOfFailure(identity.keyFor(identity.owner));
   if (byKey === undefined && !hasFailure(finished, found)) return undefined;
   const first = byKey === undefined ? 'failed' : firstCallOf(entry, byKey);
-  const needsAnswer = identity.hasParent && (first === 'succeeded' || first === 'failed');
+  const needsAnswer = identity.hasParent && answeredCalls.includes(first);
   const [, type, text = ''] = finished.answers?.findLast(([name]) => name === found) ?? [];
   const isKept = needsAnswer && type !== undefined && type !== 'code';
   const code = type === 'error' ? codeOf(text) : type === 'code' ? text : undefined;
@@ -92,6 +95,10 @@ const firstCalls = {
     done: 'yes',
     text: "has succeeded already, so it was not run again. Read the state, or use a new 'key' for a new operation.",
   },
+  unchanged: {
+    done: 'perhaps',
+    text: "has returned without changing the state, so it was not run again. Use a new 'key' for a new attempt, or let the method throw a CallError where it may be repeated.",
+  },
   // To say that it is done would lose this operation, and to deny it would invite a second payment.
   'other-input': {
     done: 'perhaps',
@@ -115,7 +122,7 @@ export function duplicateKey(
   code?: string,
 ): CallFailure {
   const { done, text } = firstCalls[first];
-  const needsAnswer = hasParent && (first === 'succeeded' || first === 'failed');
+  const needsAnswer = hasParent && answeredCalls.includes(first);
   const message = needsAnswer
     ? `${method}: this call has finished before, probably in an earlier attempt of its step, and the session has not kept its answer. Catch this error inside the step, and read the state.`
     : `${method}: a call with this key ${text}`;

@@ -3,6 +3,7 @@ import type { CallFailure } from '../call-failures.ts';
 import type { CallMeta, CallStatus, Departure } from '../call-messages.ts';
 import type { HeldBudget } from '../held-budget.ts';
 import type { StartedStep } from '../named/named-protocol.ts';
+import type { FinishingMode } from '../named/named-protocol.ts';
 import type { CallEnding } from './call-ending.ts';
 import type { Journal } from './journal.ts';
 import type { ResultPacker } from './result-packer.ts';
@@ -21,8 +22,10 @@ export interface ServedCall {
   readonly isNamed: boolean;
   /** Its holder only asks for permission, so the service need not have the method. Hooks and `owner` run, and then `checkKey`. */
   readonly isCheck: boolean;
-  /** Its holder finishes it unasked, so the hooks see another caller, of whom the method must see nothing. */
-  readonly isFinishing: boolean;
+  /** Defined if its holder finishes it unasked. */
+  readonly finishing: FinishingMode | undefined;
+  /** The application has set the timeout. */
+  readonly isDeadlineFirm: boolean;
   /** Whether the caller has made it on a session. */
   readonly hasSession: boolean;
   /** Whether its caller can repeat it with the same idempotency key: it belongs to a session, or has got a key from its caller or parent. */

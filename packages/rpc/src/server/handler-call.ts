@@ -73,8 +73,8 @@ export class HandlerCall implements RunningCall {
    * In a replay, it has the first caller's members, and the hooks keep theirs.
    */
   static boundTo(call: HandlerCall, invocation: Invocation, hasHooks: boolean): HandlerCall {
-    const { isNamed, isResumable, journal } = call.#served;
-    const keepsCaller = (hasHooks && isResumable) || isNamed || journal !== undefined;
+    const { isResumable, journal } = call.#served;
+    const keepsCaller = (hasHooks && isResumable) || journal !== undefined;
     const members = keepsCaller ? call.#callerMembers() : undefined;
     const restored = members && call.#steps.restoreCaller(invocation, members, call.#context);
     return new Proxy(restored === undefined ? call : call.#copyWith(restored), {
@@ -131,11 +131,11 @@ export class HandlerCall implements RunningCall {
   }
 
   get meta(): Call['meta'] {
-    return this.#served.meta;
+    return this.#steps.sender.meta;
   }
 
   get identity(): string | undefined {
-    return this.#served.identity;
+    return this.#steps.sender.identity;
   }
 
   /** Hooks may put their own in its place, as they may add any other property. */
@@ -309,11 +309,9 @@ export class HandlerCall implements RunningCall {
     else this.#parts?.push(part); // a large part is decoded when its value is read
   }
 
-  /** What says who the caller is: the properties that hooks have set, and in a named session also `meta` and `identity`. */
+  /** What says who the caller is: the properties that hooks have set. */
   #callerMembers(): Members {
     const members = new Map<string | symbol, PropertyDescriptor>();
-    if (this.#served.isNamed)
-      members.set('meta', dataMember(this.meta)).set('identity', dataMember(this.#served.identity));
     for (const name of Reflect.ownKeys(this))
       if (name !== 'pool' && (name !== 'context' || this.context !== this.#context))
         members.set(name, Reflect.getOwnPropertyDescriptor(this, name) ?? {});

@@ -127,6 +127,7 @@ export class HandlerRun {
       .drive((invocation) => this.#runToEnd(invocation))
       .finally(() => {
         this.#running = undefined;
+        this.#steps.handBackChanges();
         const { journal } = this.#served;
         if (journal !== undefined) this.#hasReturned = journal.outcome === 'returned';
         if (journal === undefined ? this.#steps.invocation?.isDiscarded === true : !this.#hasReturned)
@@ -170,13 +171,13 @@ export class HandlerRun {
 
   /** A call that is finished for another caller must not find that one's login in the async context. */
   #inMethodContext<T>(invocation: Invocation | undefined, work: () => T): T {
-    if (!this.#served.isFinishing || invocation === undefined) return work();
+    if (this.#served.finishing !== 'for-caller' || invocation === undefined) return work();
     return AsyncContext.root.run(() => runScope.run(invocation, work));
   }
 
   #callMethod(invocation: Invocation): unknown {
     const { method, target, schema, hook, ownerOf } = this.#handler;
-    if (hook !== undefined || this.#served.isFinishing) HandlerCall.captureContext(this.#call);
+    if (hook !== undefined || this.#served.finishing !== undefined) HandlerCall.captureContext(this.#call);
     const duplicate = this.#served.checkKey();
     if (duplicate !== undefined) throw CallError.from(duplicate, duplicate.done === 'yes' || undefined);
     if (this.#last !== 'none') this.#state = this.#served.restart(true);

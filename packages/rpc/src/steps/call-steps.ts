@@ -5,8 +5,8 @@ import type { Cancellation } from '../server/cancellation.ts';
 import { asDiscardError, runScope } from './discarded-rejections.ts';
 import { Invocation, outsideHandler } from './invocation.ts';
 import type { InvocationOwner } from './invocation.ts';
-import { recordOf, restoredMembers } from './recorded-caller.ts';
-import type { Members } from './recorded-caller.ts';
+import { changedMembers, dataMember, recordOf, restoredMembers } from './recorded-caller.ts';
+import type { Members, Sender } from './recorded-caller.ts';
 import type { CallFacts, Source } from './running-step.ts';
 import { StatusReporter } from './status-reporter.ts';
 import { enclosingStep } from './step-context.ts';
@@ -47,8 +47,9 @@ export class CallSteps implements InvocationOwner {
   readonly #settings: StepSettings;
   /** What the hooks had put on the Call when the method was last called. Undefined if nothing can say who the caller is. */
   #members: Members | undefined;
-  /** Defined if a replay has restored it. */
-  #meta: CallFacts['meta'] | undefined;
+  /** What the method has got in their place, if it is replayed. */
+  #restored: Members | undefined;
+  #recordedSender: Sender | undefined;
   // Created when they are needed, which for most calls is never.
   #context: StepContext | undefined;
   #report: UnfinishedReport | undefined;
@@ -71,6 +72,16 @@ export class CallSteps implements InvocationOwner {
         name: 'AbortError',
       },
     ));
+  }
+
+  /** Whom the hooks take for the caller. */
+  get sender(): Sender {
+    return this.served.finishing === 'as-caller' ? this.#firstSender : this.served;
+  }
+
+  get #firstSender(): Sender {
+    const { journal } = this.served;
+    return (this.#recordedSender ??= (journal && new StepLog(journal).sender) ?? { meta: {} });
   }
 
   isStop(thrown: unknown): boolean {
@@ -113,10 +124,17 @@ export class CallSteps implements InvocationOwner {
       invocation.run?.onPlaceholderUsed('caller unavailable', text);
       throw asDiscardError(usageError(`${this.served.method}: ${text}`));
     };
-    const finishing = this.served.isFinishing ? { context, onUnavailable } : undefined;
+    const finishing = this.served.finishing === 'for-caller' ? { context, onUnavailable } : undefined;
     const restored = restoredMembers(this.#context.log.caller, members, finishing);
-    if (this.served.isNamed) this.#meta = (restored.get('meta')?.value ?? {}) as CallFacts['meta'];
-    return restored;
+    for (const name of finishing === undefined ? [] : (['meta', 'identity'] as const))
+      restored.getOrInsert(name, dataMember(this.#firstSender[name]));
+    return (this.#restored = restored);
+  }
+
+  /** The method has ended. A hook that has given it an object to fill, as for an audit, finds that on its Call. */
+  handBackChanges(): void {
+    if (this.#restored === undefined) return;
+    for (const [name, value] of changedMembers(this.#restored)) Reflect.set(this.#call, name, value);
   }
 
   step(name: string, action: (step: Step) => unknown, options?: StepOptions): Promise<unknown> {
@@ -201,10 +219,11 @@ export class CallSteps implements InvocationOwner {
     const { served } = this;
     const log = new StepLog(journal);
     if (journal.origin === 'new' && this.#members !== undefined) log.recordCaller(recordOf(this.#members));
+    if (journal.origin === 'new' && served.isNamed) log.recordSender(served);
     return {
       served,
       call: this.#call,
-      meta: () => this.#meta ?? this.#call.meta,
+      meta: () => (served.finishing === undefined ? this.#call : this.#firstSender).meta,
       journal,
       log,
       cancellation: this.#cancellation,

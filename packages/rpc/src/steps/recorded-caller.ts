@@ -1,6 +1,7 @@
 // A call keeps its caller. What hooks have put on the Call is recorded with the first step, and a replay gets that instead of what the hooks
 // say of whoever has resumed it.
 import { decodeText, exactTextOf } from '@rserpool/rpc-engine';
+import type { CallMeta } from '@rserpool/rpc-engine';
 
 /** The length of all recorded values together. The longest ones are left out. */
 const maxRecordLength = 65_536;
@@ -15,7 +16,13 @@ export type Members = ReadonlyMap<string | symbol, Member>;
 /** The name of each member, and its encoded value. That is null if the value is too large, or is no plain data. */
 export type CallerRecord = readonly (readonly [name: string, text: string | null])[];
 
-/** A replay that nobody has asked for: the present hooks describe a caller who has nothing to do with the call. */
+/** What the hooks know a caller by. */
+export interface Sender {
+  readonly meta: CallMeta;
+  readonly identity?: string | undefined;
+}
+
+/** A replay whose hooks describe a caller who has nothing to do with the call. */
 export interface Finishing {
   /** The server's option `context`. What it holds belongs to no caller. */
   readonly context: unknown;
@@ -41,9 +48,9 @@ export function restoredMembers(
   record: CallerRecord | undefined,
   present: Members,
   finishing: Finishing | undefined,
-): Members {
+): Map<string | symbol, Member> {
   const texts = new Map<string | symbol, string | null>(record);
-  const restored = new Map<string | symbol, PropertyDescriptor>();
+  const restored = new Map<string | symbol, Member>();
   for (const name of new Set([...texts.keys(), ...present.keys()])) {
     const [text, member] = [texts.get(name), present.get(name)];
     const presentText = member && textOf(member);
@@ -51,12 +58,21 @@ export function restoredMembers(
     if (isOnlyOfResumer && typeof name === 'string') continue;
     // An unchanged value stays the same object, in which a hook may collect something.
     if (typeof text === 'string')
-      restored.set(name, dataMember(text === presentText ? member?.value : decodeText(text)));
+      restored.set(name, { ...dataMember(text === presentText ? member?.value : decodeText(text)), text });
     else if (finishing !== undefined && !isPartOf(finishing.context, member?.value))
       restored.set(name, { get: () => finishing.onUnavailable(String(name)), enumerable: true });
     else if (member !== undefined) restored.set(name, member);
   }
   return restored;
+}
+
+/** @returns the restored members that the method has changed in place */
+export function changedMembers(restored: Members): [string | symbol, unknown][] {
+  return [...restored]
+    .filter(
+      ([, { text, value }]) => typeof text === 'string' && encodeMember({ value: value as unknown }) !== text,
+    )
+    .map(([name, { value }]) => [name, value]);
 }
 
 export function dataMember(value: unknown): PropertyDescriptor {

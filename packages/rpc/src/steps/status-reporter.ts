@@ -76,7 +76,7 @@ export class StatusReporter {
     const text =
       runningStep === undefined
         ? undefined
-        : `Step '${runningStep}' was still running. To allow it more time, raise 'timeoutMs' of the ${this.#served.remainingMs < Infinity ? 'call' : 'step'}.`;
+        : `Step '${runningStep}' was still running. To allow it more time, raise 'timeoutMs' of the ${this.#served.isDeadlineFirm && this.#served.timeoutMs < Infinity ? 'call' : 'step'}.`;
     const holdsTimeout = this.#holds.size > 0;
     const [sent, steps] = [this.#sent, this.#steps];
     if (text === sent.text && holdsTimeout === sent.holdsTimeout && steps === sent.steps) return;

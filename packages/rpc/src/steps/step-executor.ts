@@ -215,6 +215,7 @@ export class StepExecutor {
       return definition.kind === 'step' ? { kind: 'value', text: plainTextOf(value, 'result') } : endOfSource;
     } catch (thrown) {
       if (!this.#isOutcomeValid(execution)) return undefined;
+      if (this.#context.served.finishing === 'for-caller') throw thrown;
       if (isTerminalError(thrown)) return encodeError(thrown);
       if (definition.options.whenExhausted !== 'throw' || !execution.isExhausted || isMisuse(thrown))
         throw thrown;

@@ -1,7 +1,7 @@
 // The entries of a journal. Each is a kind, a space, the step's name in JSON, a tab and a value (docs/reference/formats/calls.md).
 import { decodeText, textOfValue } from '@rserpool/rpc-engine';
 import type { Departure, Journal } from '@rserpool/rpc-engine';
-import type { CallerRecord } from './recorded-caller.ts';
+import type { CallerRecord, Sender } from './recorded-caller.ts';
 
 /** A step has one `value` or `error`, or in a stored journal `unserialisable`. A source has `part`s, and then its `end` or an `error`. */
 export interface EncodedOutcome {
@@ -46,6 +46,7 @@ export class StepLog {
   #furthest = atStart;
   #stop: StopPoint | undefined;
   #caller: CallerRecord | undefined;
+  #sender: Sender | undefined;
   /** Defined once the stop point is recorded: the steps that had started by then. */
   #stepsBeforeStop: ReadonlySet<string> | undefined;
 
@@ -62,9 +63,14 @@ export class StepLog {
     return this.#stop;
   }
 
-  /** Undefined if the journal was begun by a server of 1.0.0, or by one without hooks outside of a named session. */
+  /** Undefined if the journal was begun by a server of 1.0.0, or by one without hooks. */
   get caller(): CallerRecord | undefined {
     return this.#caller;
+  }
+
+  /** Only in a named session, where others finish calls. */
+  get sender(): Sender | undefined {
+    return this.#sender;
   }
 
   /** The steps that may have started. Sources run ahead of the reader, so they count only until the reader leaves. */
@@ -141,6 +147,10 @@ export class StepLog {
     this.#append('caller', null, JSON.stringify(caller));
   }
 
+  recordSender({ meta, identity }: Sender): void {
+    this.#append('sender', null, JSON.stringify({ meta, identity }));
+  }
+
   onReached(name: string, items: number): void {
     if (!this.#reached.has(name)) this.#append('reached', name, String(items));
   }
@@ -185,6 +195,7 @@ export class StepLog {
     if (kind === 'started') this.#startTimesMs.set(...(JSON.parse(text) as [string, number]));
     else if (kind === 'mark') this.#marks.add(JSON.parse(text) as Mark);
     else if (kind === 'caller') this.#caller = JSON.parse(text) as CallerRecord;
+    else if (kind === 'sender') this.#sender = JSON.parse(text) as Sender;
     else if (kind === 'stop') {
       this.#stop = decodeText(text) as StopPoint;
       this.#stepsBeforeStop = new Set(this.#reached);

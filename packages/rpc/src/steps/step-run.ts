@@ -319,7 +319,7 @@ export class StepRun implements ExecutorOwner, GateOwner {
     const replay = checks?.requestReplay();
     if (replay !== undefined) return this.#finish(replay);
     if ('value' in end) journal.outcome = 'returned';
-    else if (finishesCall(end.thrown) && this.replayCheck.hasCaughtUp) journal.outcome = 'threw';
+    else if (finishesCall(end.thrown, served) && this.replayCheck.hasCaughtUp) journal.outcome = 'threw';
     this.#finish({ type: 'ended', end });
   }
 
@@ -444,7 +444,8 @@ export class StepRun implements ExecutorOwner, GateOwner {
 }
 
 /** Only the application's own CallError finishes a call, and only if its caller can get it. */
-function finishesCall(thrown: unknown): boolean {
+function finishesCall(thrown: unknown, { finishing }: StepContext['served']): boolean {
+  if (finishing === 'for-caller') return false;
   return isTerminalError(thrown) && rejectionOfErrorData(thrown.data) === undefined;
 }
 

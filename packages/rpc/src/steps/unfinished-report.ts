@@ -67,7 +67,7 @@ export class UnfinishedReport {
 
   #onUnfinished(reason: string): void {
     const { log, served } = this.#context;
-    const text = `${reason} Its started steps may have had effects, and the rest run only if the caller makes the call again.`;
+    const text = `${reason} Its started steps may have had effects, and the rest run only when the call is resumed.`;
     if (this.#reportOnce('warn', callAuditEvents.unfinished, text) && !log.hasMark('retried'))
       this.#monitor.meter?.onUnfinished(served.method);
   }

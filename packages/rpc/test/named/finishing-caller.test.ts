@@ -1,6 +1,6 @@
 // A call that a later change finishes sees nothing of that change's caller.
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { type Call, type ServerHook, unfinished } from 'rserpool/rpc';
+import { type Call, CallError, type ServerHook, unfinished } from 'rserpool/rpc';
 import { expect, onTestFinished, test } from 'vitest';
 import { all, recordingLog, servedPool } from '../calls-world.ts';
 import { errorOf, unavailable } from '../step-support.ts';
@@ -23,6 +23,7 @@ async function interrupted(method: 'order' | 'stream', read: (call: HookedCall, 
   onTestFinished(() => login.disable());
   const db = new Database();
   const shipped: unknown[] = [];
+  const expired = new Set<string>();
   let charges = 0;
   class Cart {
     notes = 0;
@@ -40,6 +41,7 @@ async function interrupted(method: 'order' | 'stream', read: (call: HookedCall, 
   }
   const around: ServerHook = (call, next) => {
     const name = call.meta['user'] ?? '';
+    if (expired.has(name)) throw new CallError('signed-out', 'The login has expired.');
     Object.assign(call, { customer: { name }, row: Object.assign(new Database(), { name }), db });
     return login.run(name, next);
   };
@@ -48,36 +50,63 @@ async function interrupted(method: 'order' | 'stream', read: (call: HookedCall, 
   const store = new MemoryStore();
   const open = (user: string) => newClient({ store, ...as(user) }).session({ id: 'c1' });
   await errorOf(method === 'order' ? open('ann').order() : all(open('ann').stream()));
-  return { open, shipped, logged };
+  return { open, shipped, logged, expired };
 }
 
+test.each(['order', 'stream'] as const)("'%s' passes the hooks as its first caller", async (method) => {
+  const { open, shipped } = await interrupted(method, (call, login) => [
+    call.row.name,
+    call.meta['user'],
+    login,
+  ]);
+  expect([await open('office').note(), shipped]).toEqual([1, [['ann', 'ann', 'ann']]]);
+});
+
+test.each([
+  ['ends the call', 'nobody', 1],
+  ["leaves it unfinished if the caller's login has expired", 'ann', 'unfinished'],
+])("a step's own error %s", async (_, name, outcome) => {
+  const { open, expired } = await interrupted('order', () => {
+    throw new CallError('no-user', 'Nobody is signed in.');
+  });
+  expired.add(name);
+  expect(
+    await open('office')
+      .note()
+      .catch((thrown: unknown) => (thrown as CallError).code),
+  ).toBe(outcome);
+});
+
 test.each(['order', 'stream'] as const)(
-  "'%s' gets its first caller, the context's resources, and no login",
+  "after an expired login, '%s' gets its first caller, the context's resources, and no async context",
   async (method) => {
-    const { open, shipped } = await interrupted(method, (call, login) => [
+    const { open, shipped, expired } = await interrupted(method, (call, login) => [
       call.customer.name,
       call.meta['user'],
       call.db.name,
       login,
     ]);
+    expired.add('ann');
     expect(await open('office').note()).toBe(1);
     expect(shipped).toEqual([['ann', 'ann', 'orders', undefined]]);
   },
 );
 
 test('a call that reads an unrecorded member stays unfinished, even if its step catches the error', async () => {
-  const { open, shipped, logged } = await interrupted('order', (call) => {
+  const { open, shipped, logged, expired } = await interrupted('order', (call) => {
     try {
       return call.row.name;
     } catch {
       return 'nobody';
     }
   });
+  expired.add('ann');
   expect((await errorOf(open('office').note())).code).toBe('unfinished');
   expect(logged('caller unavailable')).toMatchObject([
     { text: expect.stringContaining("'call.row'") as unknown },
   ]);
 
+  expired.clear();
   await (await unfinished(open('ann')))?.resume();
   expect(shipped).toEqual(['ann']);
 });

@@ -15,8 +15,10 @@ test('also if its call has changed nothing', async () => {
   const account = (await accountPool()).open();
   expect(await account.take(1, { key: 'k' })).toBe('refused');
   await account.add('tea');
-  expect([await firstOf(account.take(1, { key: 'k' })), await account.read()]).toEqual([
-    'succeeded',
+  const error = (await account.take(1, { key: 'k' }).catch((thrown: unknown) => thrown)) as CallError;
+  expect([error.data, await error.done, await account.read()]).toEqual([
+    { first: 'unchanged' },
+    undefined,
     ['tea'],
   ]);
 });
@@ -36,18 +38,20 @@ test('and such a call waits for running steps like a change', async () => {
 test('however many calls come between, and after a deletion, in an entry that stays small', async () => {
   const { open, store } = await accountPool();
   const account = open();
+  await account.add('tea', { key: 'drink' });
+  await account.clear();
   for (let event = 0; event < 300; event++) await account.take(event + 1, { key: `event ${event}` });
   const repeatAll = (): Promise<unknown[]> =>
     Promise.all(
       Array.from({ length: 300 }, (_, event) => firstOf(account.take(event + 1, { key: `event ${event}` }))),
     );
-  expect(await repeatAll()).toEqual(Array(300).fill('succeeded'));
+  expect(await repeatAll()).toEqual(Array(300).fill('unchanged'));
   expect(store.entries.get('Pool/a1')?.value.length).toBeLessThan(16_000);
   await account.forget(undefined, { key: 'goodbye' });
   await account.add('new');
-  expect(await repeatAll()).toEqual(Array(300).fill('succeeded'));
+  expect(await repeatAll()).toEqual(Array(300).fill('unchanged'));
   expect([
-    await firstOf(account.take(7, { key: 'event 0' })),
+    await firstOf(account.add('coffee', { key: 'drink' })),
     await firstOf(account.forget(undefined, { key: 'goodbye' })),
   ]).toEqual(['other-input', 'succeeded']);
   expect([
@@ -64,7 +68,7 @@ test('also beside a state that fills its cookie', async () => {
   const account = (await accountPool()).open();
   for (let event = 0; event < 60; event++) await account.take(1, { key: `event ${event}` });
   await account.add('x'.repeat(1_039_950));
-  expect(await firstOf(account.take(1, { key: 'event 0' }))).toBe('succeeded');
+  expect(await firstOf(account.take(1, { key: 'event 0' }))).toBe('unchanged');
 });
 
 test.each([0, 150])('whether a page or a webhook comes first, with %i calls between', async (between) => {

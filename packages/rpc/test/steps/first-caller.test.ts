@@ -105,13 +105,20 @@ describe.each(['an ordinary session', 'a named session', 'a stateless call'])('i
     expect(afterNext).toMatchObject({ notes: ['shipped'] });
   });
 
-  test("'meta' is the first caller's only in a named session", async () => {
+  test('a hook finds what the method has written into its object', async () => {
+    const { afterNext } = await resumed(
+      (name) => ({ audit: { request: name, cents: 0 } }),
+      (call) => ((call['audit'] as { cents: number }).cents = 10),
+    );
+    expect(afterNext).toMatchObject({ audit: { request: 'ann', cents: 10 } });
+  });
+
+  test("'meta' is the resumer's, who may bring a fresh token", async () => {
     const { found, inStep } = await resumed(
       () => ({}),
       (call) => call.meta['user'],
     );
-    const user = kind === 'a named session' ? 'ann' : 'office';
-    expect([found, inStep]).toEqual([user, user]);
+    expect([found, inStep]).toEqual(['office', 'office']);
   });
 });
 
