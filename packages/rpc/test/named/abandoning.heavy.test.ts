@@ -178,8 +178,9 @@ test('no retry starts once the call is dropped, and each abandonment waits for t
   const failure = run();
   await until(() => attempts.count > 0);
   const first = abandon(operator());
-  await until(() => store.written.at(-1)?.includes('dropped') === true);
-  const { untilMs } = (JSON.parse(store.written.at(-2) ?? '') as { open: { untilMs: number } }).open;
+  await until(() => store.written.some((value) => value.includes('dropped')));
+  const lastOpen = store.written.findLast((value) => value.includes('"open"'));
+  const { untilMs } = (JSON.parse(lastOpen ?? '') as { open: { untilMs: number } }).open;
   const attemptsBefore = attempts.count;
 
   await Promise.race([first, abandon(operator())]);
