@@ -25,6 +25,8 @@ const faults = [
   'is sent twice', // so a write reports that it has lost to itself
 ] as const;
 
+export class StoreError extends Error {}
+
 /** A driver's connections to the store, and its queue for them. */
 class Connections {
   readonly #process: VirtualProcess;
@@ -174,7 +176,7 @@ export class FaultyStore {
       books.trace?.(`a ${what} by ${process.address} ${fault}`);
       this.leftovers.onMishap(process.address);
     };
-    const fail = (): void => reject(new Error('connection reset'));
+    const fail = (): void => reject(new StoreError('connection reset'));
     const send = (): void => {
       const isDown = books.nowMs < this.untilMs.outage;
       const fault = draw.pick(isDown ? failures : books.strikes(this.#faultShare) ? faults : []);

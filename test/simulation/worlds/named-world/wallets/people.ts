@@ -2,6 +2,7 @@
 import { codeOf } from '../../step-world/program.ts';
 import type { Books } from '../books.ts';
 import type { Answer, Client, Device, FoundCall } from '../deployment.ts';
+import { StoreError } from '../faulty-store.ts';
 import { passingCodes } from '../job-call.ts';
 import type { CallError, CallOptions } from '../library.ts';
 import type { Ledger, Order, Statement } from './ledger.ts';
@@ -56,7 +57,8 @@ export class Person {
       else if (draw.chance(0.03)) await this.device.sweep?.();
       else await this.#insist((draw.chance(0.3) ? event : undefined) ?? this.#drawOrder(wallet));
     } catch (thrown) {
-      if (!passingCodes.includes(codeOf(thrown))) throw thrown;
+      // A sweep passes on the failure of its listing.
+      if (!(thrown instanceof StoreError) && !passingCodes.includes(codeOf(thrown))) throw thrown;
     }
   }
 
