@@ -110,7 +110,7 @@ export class FaultyStore {
     process.onDeath(() => this.leftovers.onMishap(process.address));
     return {
       get: (name) => operate('read', name, () => this.entries.get(name)),
-      set: (name, entry, expectedTag, { isUnfinished }) => {
+      set: (name, entry, expectedTag, { isUnfinished } = { isUnfinished: false }) => {
         if (servesStrangers)
           books.violation('strangers-cause-no-write', undefined, `${process.address} writes`);
         this.#checkSealed(name.startsWith('#') ? `${name} ${entry.value}` : entry.value);
