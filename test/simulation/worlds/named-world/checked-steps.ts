@@ -133,7 +133,7 @@ export class CheckedSteps implements Effects {
   #checkStart(name: string, outlastsStop: boolean): void {
     const { books, job, holder } = this.#parts;
     const stored = [...job.tenures.values()].filter(
-      ({ process, started }) => process === holder && started.has(name),
+      ({ process, isFinishing, started }) => (process === holder || isFinishing) && started.has(name),
     );
     const open = stored.filter(({ recorded }) => !recorded.has(name));
     if (stored.length === 0) books.violation('steps-wait-for-the-store', job, `'${name}' starts`);

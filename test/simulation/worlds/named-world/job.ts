@@ -19,6 +19,8 @@ export interface JobInput {
 /** The time for which one try of a holder has had a call with steps, as the store has seen it. */
 export interface Tenure {
   readonly process: string;
+  /** It has had no caller from its start. Its runs then have the first caller's `meta`, which names another process. */
+  readonly isFinishing: boolean;
   /** The steps whose outcome was stored when it began. */
   readonly recorded: ReadonlySet<string>;
   /** The steps that its stored journal names, and whether the first such write had a Stop. */

@@ -14,7 +14,7 @@ export const countedItems = 4;
 /** The user whose calls the application's `owner` turns down. Any other one can own a session. */
 export const blockedUser = 'mallory';
 
-/** A handler gets the `meta` of its first caller. `owner` gets that of the present one, just before the handler runs. */
+/** A handler gets the `meta` of its first caller. `owner` gets that of a resumer, just before the handler runs. */
 let presentHolder: string | undefined;
 
 function ownerOf({ meta }: Call): string | undefined {

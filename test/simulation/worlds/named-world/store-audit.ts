@@ -110,6 +110,7 @@ export class StoreAudit {
     job.itemsAtStop = Number(/^stop ""\t\{"items":(\d+)/m.exec(after.journalText)?.[1] ?? job.itemsAtStop);
     const tenure = job.tenures.get(open.holder) ?? {
       process,
+      isFinishing: continues && open.isUnattended === true,
       recorded: new Set(continues ? recordedIn(before) : []),
       started: new Map(),
     };

@@ -12,6 +12,7 @@ interface Entry {
   readonly open?: {
     readonly holder: string;
     readonly isStopped: boolean;
+    readonly isUnattended?: boolean;
     readonly untilMs: number;
     readonly steps?: string;
     readonly parts?: readonly (readonly [writer: string, count: number])[];
