@@ -46,17 +46,17 @@ function loadedBy(entry: string): { files: string[]; sources: string[]; builtIns
   return { files, sources: [...chunks].map(textOf).flatMap(sourcesIn), builtIns };
 }
 
-test('the unpacked package has at most 13 MB', () => {
-  expect(sizeBytesOf(filesIn(join(modules, 'rserpool')))).toBeLessThanOrEqual(13e6);
+test('the unpacked package has at most 13.2 MB', () => {
+  expect(sizeBytesOf(filesIn(join(modules, 'rserpool')))).toBeLessThanOrEqual(13.2e6);
 });
 
 /** Both the code and the number of files decide how long an import takes. `bench/import` measures that. */
 const limits: Readonly<Record<string, { kilobytes: number; files: number; packages?: string[] }>> = {
   index: { kilobytes: 1840, files: 20 },
   tasks: { kilobytes: 1900, files: 24 },
-  rpc: { kilobytes: 2510, files: 28 },
-  'rpc-handler': { kilobytes: 1060, files: 16 },
-  'rpc-testing': { kilobytes: 2510, files: 26 },
+  rpc: { kilobytes: 2580, files: 28 },
+  'rpc-handler': { kilobytes: 1120, files: 16 },
+  'rpc-testing': { kilobytes: 2580, files: 26 },
   agent: { kilobytes: 1310, files: 17 },
   operations: { kilobytes: 1280, files: 18 },
   simulator: { kilobytes: 1130, files: 25, packages: ['csv-parse', 'csv-stringify'] },

@@ -161,7 +161,7 @@ export const stepMutations: readonly Mutation[] = [
     broken: 'a TypeError discards the journal',
     package: 'rpc',
     file: 'steps/step-run.ts',
-    from: 'finishesCall(end.thrown) && ',
+    from: 'finishesCall(end.thrown, served) && ',
     to: '',
   },
   {
