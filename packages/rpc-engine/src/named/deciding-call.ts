@@ -25,10 +25,10 @@ import { endOf, nextMove } from './next-move.ts';
 import type { Move, Standing } from './next-move.ts';
 import type { Writer } from './run-writes.ts';
 import { callCountOf, isFinishable, isLive, withoutLeases, withTurn } from './session-entry.ts';
-import type { CallCount, EndedCall, OpenCall, SessionEntry } from './session-entry.ts';
+import type { CallCount, EndedCall, OpenCall, SessionEntry, UnclaimedCall } from './session-entry.ts';
 import { StoreCall } from './store-call.ts';
 import type { CallHome } from './store-call.ts';
-import { withClaimed } from './unclaimed-calls.ts';
+import { unclaimedLike, withClaimed } from './unclaimed-calls.ts';
 import type { QueuedWriter } from './write-queues.ts';
 
 /** How often a waiting call reads the entry: if it goes next, and otherwise. */
@@ -122,6 +122,17 @@ export abstract class DecidingCall extends StoreCall implements Writer, QueuedWr
     return finishes !== undefined || (isResumed && this.order.page === undefined);
   }
 
+  /** It has the method and input of an open call, and so waits for that or continues it. */
+  protected get isRepeat(): boolean {
+    return this.#repeats !== undefined || this.attempt.isRepeat === true;
+  }
+
+  /** @returns the call that this one may be the repeat of, although its caller has not got that one's answer */
+  findUnclaimed(fingerprint: string | undefined): UnclaimedCall | undefined {
+    const calls = unclaimedLike(this.access.entry, fingerprint, this.nowMs);
+    return calls.find(({ id }) => !this.home.knowsAsDone(id));
+  }
+
   get isAwaited(): boolean {
     return this.access.entry.next !== undefined || this.home.parts.writers.hasWaiters(this.home.id);
   }
@@ -181,9 +192,7 @@ export abstract class DecidingCall extends StoreCall implements Writer, QueuedWr
       knownStop: this.#knownStop,
       isWriter: this.#isWriter,
       isNextInQueue: this.#place === 'next',
-      mayInterrupt:
-        (this.#repeats !== undefined || this.attempt.isRepeat === true) &&
-        this.host.nowMs() - this.#madeAtMs >= repeatPatienceMs,
+      mayInterrupt: this.isRepeat && this.host.nowMs() - this.#madeAtMs >= repeatPatienceMs,
       repeats: this.#repeats,
     };
   }

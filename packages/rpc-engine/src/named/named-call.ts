@@ -17,6 +17,8 @@ import { withRefusal } from './unclaimed-calls.ts';
 
 /** Giving up would discard the outcomes of running steps. */
 const stepsPatienceMs = 30_000;
+/** A caller that has stopped waiting hears after this time that the outcome is unknown, so that it can repeat a call whose step hangs. */
+const outcomeWaitMs = 10_000;
 
 /**
  * The holder's state machine of a call in a named session. It connects the call's runs with its application.
@@ -118,7 +120,7 @@ export class NamedCall extends DecidingCall implements RunOwner {
 
   stop(asked: number | undefined, reason?: 'cancelled' | 'timeout'): void {
     if (this.isCancelled || this.progress === 'ended') return;
-    if (asked === undefined && this.#mustFinish) return this.goOnAlone();
+    if (asked === undefined && this.#mustFinish) return this.#leaveCaller(outcomeWaitMs);
     const run = this.#run;
     const items = Math.min(asked ?? 0, this.#position.items);
     this.interruption = { items };
@@ -135,7 +137,7 @@ export class NamedCall extends DecidingCall implements RunOwner {
 
   /** Nobody waits for it any more. A stream with steps stays unfinished. */
   cancel(_asked?: undefined, reason?: 'cancelled' | 'timeout'): void {
-    if (this.#mustFinish) return this.goOnAlone();
+    if (this.#mustFinish) return this.#leaveCaller(outcomeWaitMs);
     const run = this.#run;
     this.interruption ??= 'cancelled';
     if (run === undefined || this.#hasOnlyAskedForSteps(run)) this.fail(callFailures.withdrawn);
@@ -146,8 +148,7 @@ export class NamedCall extends DecidingCall implements RunOwner {
   /** Its session object is closed. @returns whether it goes on all the same. Its caller is then told that it has failed. */
   outlivesSession(): boolean {
     if (!this.#mustFinish) return false;
-    this.goOnAlone();
-    this.observer.onEnd({ failure: clientFailure(callFailures.closed, this.order.method), done: undefined });
+    this.#leaveCaller(0);
     return true;
   }
 
@@ -249,7 +250,7 @@ export class NamedCall extends DecidingCall implements RunOwner {
   }
 
   protected override get mayBeDone(): boolean {
-    return super.mayBeDone || this.isUnfinished || this.tries > 0;
+    return super.mayBeDone || this.isUnfinished || this.tries > 0 || this.isRepeat;
   }
 
   protected override end(outcome: CallOutcome): void {
@@ -271,6 +272,15 @@ export class NamedCall extends DecidingCall implements RunOwner {
   /** No step can start before the claim, so such a run has had no effect. */
   #hasOnlyAskedForSteps({ pending, writes }: NamedRun): boolean {
     return pending.journal !== undefined && writes.claim === 'none';
+  }
+
+  /** @param waitMs how long its caller can still learn the outcome. The observer ignores a second end. */
+  #leaveCaller(waitMs: number): void {
+    const failure = clientFailure(callFailures.closed, this.order.method);
+    const tell = (): void => this.observer.onEnd({ failure, done: undefined });
+    this.goOnAlone();
+    if (waitMs === 0) tell();
+    else this.#grace ??= this.host.setTimer(waitMs, tell);
   }
 
   #readAlone(): void {

@@ -29,7 +29,7 @@ export function refusedMove(reason: Refusal, method: string): CallOutcome {
     },
     'taken-over': {
       code: callFailures.stateConflict,
-      message: `${method}: another reader has taken over this stream. ${readAgain}`,
+      message: `${method}: another reader has taken over this stream, or it was abandoned. ${readAgain}`,
     },
     superseded: {
       code: callFailures.stateConflict,
@@ -57,8 +57,8 @@ export function blockedIn(
     return { code: failure.code, message };
   }
   if (failure.code === callFailures.stateTooLarge) return { ...failure, data: { method } };
-  const attempt = cause === undefined ? '' : ` Finishing it has failed with '${cause.code}'.`;
-  const message = `the session's call of '${method}' is unfinished, so other calls can only read the state of '${sessionId}'.${attempt} Retry later, or find that call with 'unfinished(session)'.`;
+  const attempt = cause === undefined ? '' : ` Finishing it has failed (${cause.message}).`;
+  const message = `the session's call of '${method}' is unfinished, so other calls can only read the state of '${sessionId}'.${attempt} Each change tries again; 'unfinished(session)' shows that call.`;
   return { ...failure, message, data: { method } };
 }
 

@@ -21,7 +21,6 @@ import { RunWrites } from './run-writes.ts';
 import type { Writer } from './run-writes.ts';
 import type { OpenCall, UnclaimedCall } from './session-entry.ts';
 import type { StoreCall } from './store-call.ts';
-import { findUnclaimed } from './unclaimed-calls.ts';
 
 /** A holder writes this often while it has a lease. That is also how it learns of a Stop or an abandonment during a step. */
 const renewalMs = 1_000;
@@ -56,6 +55,7 @@ export interface RunOwner extends Writer, Pick<StoreCall, 'order' | 'observer' |
   readonly isHandedOver: boolean;
   /** Another change of the session waits, in this holder or another. */
   readonly isAwaited: boolean;
+  findUnclaimed(fingerprint: string | undefined): UnclaimedCall | undefined;
   /** The run is about to change the state. @returns false if another change in this holder goes first */
   joinWriters(): boolean;
   /** The handler asks for its first step, which has not started. */
@@ -313,10 +313,10 @@ export class NamedRun implements CallObserver {
     onEnd: (isStored: boolean) => void,
   ): void {
     const { journal, stepStatus, endsAtDeparture } = this.pending;
-    const { access, order, nowMs } = this.#owner;
+    const { order } = this.#owner;
     const hasClaim = this.writes.claim === 'held';
     const origin = { fingerprint: this.#fingerprint, isKeyless: order.key === undefined || undefined };
-    const unclaimed = !hasClaim && origin.isKeyless && findUnclaimed(access.entry, origin.fingerprint, nowMs);
+    const unclaimed = !hasClaim && origin.isKeyless && this.#owner.findUnclaimed(origin.fingerprint);
     if (unclaimed) return this.#end({ type: 'may-repeat', unclaimed });
     if (!this.#mayWrite) return onEnd(false);
     const progress = {

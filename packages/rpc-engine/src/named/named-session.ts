@@ -8,6 +8,7 @@ import type { ClosableCall, HolderParts } from './holder-parts.ts';
 import { NamedCall } from './named-call.ts';
 import { finishMethod } from './named-protocol.ts';
 import type { CallHome, StoreCall } from './store-call.ts';
+import { maxUnclaimedCalls } from './unclaimed-calls.ts';
 import { UpkeepCall } from './upkeep-call.ts';
 
 /** One holder's view of a named session. It only keeps its own calls in order: each of them reads the state from the store. */
@@ -18,6 +19,8 @@ export class NamedSession implements CallHome {
   readonly #calls: StoreCall[] = [];
   /** The call that the application knows as unfinished. Another holder may finish it, and its repeat must not then run as a new call. */
   #unfinished: NamedCall | undefined;
+  /** The ids of the last calls that it knows as done, although it has stopped waiting for them. */
+  #done: readonly string[] = [];
   #stateNumber = 0;
   #isClosed = false;
 
@@ -57,6 +60,16 @@ export class NamedSession implements CallHome {
   /** The application has been told that this call is unfinished. */
   onReportedUnfinished(call: NamedCall): void {
     if (call.hasStoredSteps) this.#unfinished = call;
+  }
+
+  /** The application has learnt that this call has succeeded after all, so the same call is then a new one. */
+  onReportedDone({ id }: NamedCall): void {
+    if (this.#unfinished?.id === id) this.#unfinished = undefined;
+    if (!this.knowsAsDone(id)) this.#done = [...this.#done, id].slice(-maxUnclaimedCalls);
+  }
+
+  knowsAsDone(id: string): boolean {
+    return this.#done.includes(id);
   }
 
   /**

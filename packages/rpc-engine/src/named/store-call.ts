@@ -25,6 +25,8 @@ export interface CallHome {
   readonly id: string;
   /** Whether this is the holder of one of the session's own calls. */
   has(holder: string): boolean;
+  /** Whether its application has learnt from `error.done` that the call with this id has succeeded. */
+  knowsAsDone(id: string): boolean;
   /** Another object for the same session, whose calls do not wait for those of this one. */
   sibling(): Pick<NamedSession, 'call' | 'upkeep'>;
   /** A call no longer keeps later ones waiting. */

@@ -4,14 +4,14 @@ import type { SessionEntry, UnclaimedCall } from './session-entry.ts';
 
 /** Such a call is remembered for a day, or for a minute after the first refusal, which covers a retry loop. */
 const unclaimedMs = { unasked: 86_400_000, afterRefusal: 60_000 };
-const maxUnclaimedCalls = 64;
+export const maxUnclaimedCalls = 64;
 
-export function findUnclaimed(
-  { unclaimed }: SessionEntry,
+export function unclaimedLike(
+  { unclaimed = [] }: SessionEntry,
   fingerprint: string | undefined,
   nowMs: number,
-): UnclaimedCall | undefined {
-  return unclaimed?.find((call) => call.fingerprint === fingerprint && call.untilMs > nowMs);
+): UnclaimedCall[] {
+  return unclaimed.filter((call) => call.fingerprint === fingerprint && call.untilMs > nowMs);
 }
 
 export function withUnclaimed(

@@ -342,7 +342,7 @@ export class OutgoingCall implements CallObserver {
     if (this.#isUnfinished) this.#request.isUnfinished = true;
     if (this.#request.isUnfinished) {
       markUnfinished(error);
-      onUnfinished(this.#request.target, this.#handle);
+      onUnfinished(this.#request.target, this.#handle, error);
     }
     this.#result.reject(error);
   }

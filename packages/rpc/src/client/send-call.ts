@@ -1,6 +1,7 @@
 // Hands a try to the engine, in the way that its kind of session needs.
 import { finishMethod, isHolderMethod, NamedCall, NamedSession, PendingCall } from '@rserpool/rpc-engine';
 import type { CallHandle, CallObserver, CallOrder, CallSession } from '@rserpool/rpc-engine';
+import type { CallError } from '../calls/call-error.ts';
 import type { CallRequest, CallTarget } from './call-request.ts';
 
 /** @param earlier the try before this one */
@@ -22,9 +23,20 @@ export function sendCall(
   );
 }
 
-/** The application is told that the call is unfinished, and may repeat it. */
-export function onUnfinished({ session }: CallTarget, handle: CallHandle | undefined): void {
-  if (session instanceof NamedSession && handle instanceof NamedCall) session.onReportedUnfinished(handle);
+/** The application is told that the call is unfinished. It may repeat the call, until it learns from `done` that this has succeeded. */
+export function onUnfinished(
+  { session }: CallTarget,
+  handle: CallHandle | undefined,
+  error: CallError,
+): void {
+  if (!(session instanceof NamedSession && handle instanceof NamedCall)) return;
+  const { done } = error;
+  const report = async (): Promise<boolean | undefined> => {
+    if ((await done) === true) session.onReportedDone(handle);
+    return done;
+  };
+  session.onReportedUnfinished(handle);
+  Object.defineProperty(error, 'done', { get: report, configurable: true });
 }
 
 export function pendingOf(handle: CallHandle | undefined): PendingCall | undefined {

@@ -9,6 +9,7 @@ import type {
 } from '@rserpool/rpc-engine';
 import type { Log } from '@rserpool/pool';
 import { wrongArgument } from '@rserpool/pool/internal';
+import { AsyncContext } from '@rserpool/runtime';
 import { schemasOf } from './contracts.ts';
 import { HandlerCall } from './handler-call.ts';
 import { HandlerRun } from './handler-run.ts';
@@ -112,6 +113,12 @@ export class Handlers implements CallService {
   }
 
   run(served: ServedCall, state: object): RunningCall {
+    // In a `handler`, the context is that of the finisher's request, where a hook could find that one's login.
+    if (served.finishing === 'as-caller') return AsyncContext.root.run(() => this.#run(served, state));
+    return this.#run(served, state);
+  }
+
+  #run(served: ServedCall, state: object): RunningCall {
     const handler = served.isCheck ? this.#check : this.#handlers.get(served.method);
     if (handler === undefined) throw new RangeError(`there is no method '${served.method}'`);
     const call = new HandlerCall(served, this.#pool, this.#context, handler);

@@ -5,7 +5,13 @@ import type { Cancellation } from '../server/cancellation.ts';
 import { asDiscardError, runScope } from './discarded-rejections.ts';
 import { Invocation, outsideHandler } from './invocation.ts';
 import type { InvocationOwner } from './invocation.ts';
-import { changedMembers, dataMember, recordOf, restoredMembers } from './recorded-caller.ts';
+import {
+  changedMembers,
+  dataMember,
+  recordOf,
+  restoredMembers,
+  withoutCredentials,
+} from './recorded-caller.ts';
 import type { Members, Sender } from './recorded-caller.ts';
 import type { CallFacts, Source } from './running-step.ts';
 import { StatusReporter } from './status-reporter.ts';
@@ -49,6 +55,8 @@ export class CallSteps implements InvocationOwner {
   #members: Members | undefined;
   /** What the method has got in their place, if it is replayed. */
   #restored: Members | undefined;
+  /** Defined if the hooks have rejected the first caller. */
+  #rejectedMeta: Sender['meta'] | undefined;
   #recordedSender: Sender | undefined;
   // Created when they are needed, which for most calls is never.
   #context: StepContext | undefined;
@@ -120,14 +128,17 @@ export class CallSteps implements InvocationOwner {
     this.#members = members;
     if (this.#context === undefined) return undefined;
     const onUnavailable = (name: string): never => {
-      const text = `it reads 'call.${name}', which the journal lacks, so it cannot be finished for another caller. Resume it as its first caller. Let hooks put plain data on 'call', and pass resources in the option 'context'.`;
+      const text = `the hooks now reject its first caller, and it reads 'call.${name}', which only that caller can supply. Resume it as its first caller. Let hooks put plain data on 'call', and pass resources in the option 'context'.`;
       invocation.run?.onPlaceholderUsed('caller unavailable', text);
       throw asDiscardError(usageError(`${this.served.method}: ${text}`));
     };
     const finishing = this.served.finishing === 'for-caller' ? { context, onUnavailable } : undefined;
     const restored = restoredMembers(this.#context.log.caller, members, finishing);
-    for (const name of finishing === undefined ? [] : (['meta', 'identity'] as const))
-      restored.getOrInsert(name, dataMember(this.#firstSender[name]));
+    if (finishing !== undefined) {
+      const { meta, identity } = this.#firstSender;
+      this.#rejectedMeta = withoutCredentials(meta, onUnavailable);
+      restored.set('meta', dataMember(this.#rejectedMeta)).getOrInsert('identity', dataMember(identity));
+    }
     return (this.#restored = restored);
   }
 
@@ -223,7 +234,7 @@ export class CallSteps implements InvocationOwner {
     return {
       served,
       call: this.#call,
-      meta: () => (served.finishing === undefined ? this.#call : this.#firstSender).meta,
+      meta: () => this.#rejectedMeta ?? this.#call.meta,
       journal,
       log,
       cancellation: this.#cancellation,

@@ -1,6 +1,6 @@
 // A call keeps its caller. What hooks have put on the Call is recorded with the first step, and a replay gets that instead of what the hooks
 // say of whoever has resumed it.
-import { decodeText, exactTextOf } from '@rserpool/rpc-engine';
+import { decodeText, exactTextOf, sessionIdMeta } from '@rserpool/rpc-engine';
 import type { CallMeta } from '@rserpool/rpc-engine';
 
 /** The length of all recorded values together. The longest ones are left out. */
@@ -64,6 +64,16 @@ export function restoredMembers(
     else if (member !== undefined) restored.set(name, member);
   }
   return restored;
+}
+
+/** The hooks have rejected this metadata. A step that passed it on would record the refusal of its provider as a result. */
+export function withoutCredentials(meta: CallMeta, onUnavailable: Finishing['onUnavailable']): CallMeta {
+  return new Proxy(meta, {
+    get: (_, name) =>
+      typeof name === 'string' && name !== sessionIdMeta && Object.hasOwn(meta, name)
+        ? onUnavailable(`meta.${name}`)
+        : (Reflect.get(meta, name) as unknown),
+  });
 }
 
 /** @returns the restored members that the method has changed in place */

@@ -1,8 +1,9 @@
 // A call that a later change finishes sees nothing of that change's caller.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { type Call, CallError, type ServerHook, unfinished } from 'rserpool/rpc';
+import { handler } from 'rserpool/rpc/handler';
 import { expect, onTestFinished, test } from 'vitest';
-import { all, recordingLog, servedPool } from '../calls-world.ts';
+import { all, key, recordingLog, servedPool } from '../calls-world.ts';
 import { errorOf, unavailable } from '../step-support.ts';
 import { as } from './accounts.ts';
 import { MemoryStore } from './memory-store.ts';
@@ -82,31 +83,70 @@ test.each(['order', 'stream'] as const)(
   async (method) => {
     const { open, shipped, expired } = await interrupted(method, (call, login) => [
       call.customer.name,
-      call.meta['user'],
+      call.meta['session.id'],
       call.db.name,
       login,
     ]);
     expired.add('ann');
     expect(await open('office').note()).toBe(1);
-    expect(shipped).toEqual([['ann', 'ann', 'orders', undefined]]);
+    expect(shipped).toEqual([['ann', 'c1', 'orders', undefined]]);
   },
 );
 
-test('a call that reads an unrecorded member stays unfinished, even if its step catches the error', async () => {
-  const { open, shipped, logged, expired } = await interrupted('order', (call) => {
-    try {
-      return call.row.name;
-    } catch {
-      return 'nobody';
-    }
-  });
-  expired.add('ann');
-  expect((await errorOf(open('office').note())).code).toBe('unfinished');
-  expect(logged('caller unavailable')).toMatchObject([
-    { text: expect.stringContaining("'call.row'") as unknown },
-  ]);
+test.each(['row', 'meta.user'])(
+  "after an expired login, a call that reads '%s' stays unfinished, even if its step catches the error",
+  async (name) => {
+    const { open, shipped, logged, expired } = await interrupted('order', (call) => {
+      try {
+        return name === 'row' ? call.row.name : call.meta['user'];
+      } catch {
+        return 'nobody';
+      }
+    });
+    expired.add('ann');
+    expect((await errorOf(open('office').note())).code).toBe('unfinished');
+    expect(logged('caller unavailable')).toMatchObject([
+      { text: expect.stringContaining(`'call.${name}'`) as unknown },
+    ]);
 
-  expired.clear();
-  await (await unfinished(open('ann')))?.resume();
-  expect(shipped).toEqual(['ann']);
+    expired.clear();
+    await (await unfinished(open('ann')))?.resume();
+    expect(shipped).toEqual(['ann']);
+  },
+);
+
+test("a hook that reads the request's context never takes the finisher for the caller", async () => {
+  const [request, login] = [new AsyncLocalStorage<string>(), new AsyncLocalStorage<string>()];
+  const charged: unknown[] = [];
+  let attempts = 0;
+  class Cart {
+    notes = 0;
+    async order(_: undefined, call: Call): Promise<void> {
+      await call.step('charge', () => {
+        if (attempts++ === 0 || login.getStore() === undefined) throw new Error('down');
+        charged.push(login.getStore());
+      });
+    }
+    note(): number {
+      return ++this.notes;
+    }
+  }
+  const around: ServerHook = (_, next) => {
+    const user = request.getStore();
+    if (user === undefined) throw new CallError('signed-out', 'Sign in.');
+    return login.run(user, next);
+  };
+  const options = {
+    pool: 'carts',
+    key,
+    store: new MemoryStore(),
+    owner: () => 'family',
+    log: () => undefined,
+  };
+  const route = handler(Cart, { ...options, methods: ['order', 'note'], around });
+  onTestFinished(() => route.drain(0));
+  await errorOf(request.run('ann', () => route.session({ id: 'c1' }).order()));
+  const error = await errorOf(request.run('bob', () => route.session({ id: 'c1' }).note()));
+  await request.run('ann', () => route.session({ id: 'c1' }).order());
+  expect([error.code, charged]).toEqual(['unfinished', ['ann']]);
 });

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CallError, unfinished } from 'rserpool/rpc';
 import { unfinished as unfinishedInPage } from 'rserpool/rpc/browser';
 import { describe, expect, test, vi } from 'vitest';
+import { failureOf } from '../calls-world.ts';
 import { HeldStep, readAll, until, verdictOf } from '../steps/stop-support.ts';
 import { accountPool, as } from './accounts.ts';
 import { chatSite } from './chat-site.ts';
@@ -97,14 +98,35 @@ describe('in Node', () => {
     expect([await open().pay('tea'), keysOf('tea charge')]).toEqual(['paid tea', 3]);
   });
 
-  test('a repeat starts a hanging step again', async () => {
+  test("once 'done' has been true, the same call is a new one", async () => {
+    const { open, during, keysOf } = await accountPool();
+    const [charge, stop, account] = [new HeldStep(), new AbortController(), open()];
+    during['charge'] = charge.run as never;
+    const paying = account
+      .pay('tea', { signal: stop.signal })
+      .catch((thrown: unknown) => thrown as CallError);
+    await charge.started();
+    stop.abort();
+    during['charge'] = undefined;
+    charge.end();
+    expect(await ((await paying) as CallError).done).toBe(true);
+    await account.pay('tea');
+    await account.pay('tea');
+    expect([await account.read(), keysOf('tea charge')]).toEqual([['tea', 'tea', 'tea'], 3]);
+  });
+
+  test('a caller is not kept waiting by a hanging step, which its repeat starts again', async () => {
     const { open, during, keysOf } = await accountPool();
     const [charge, stop] = [new HeldStep(), new AbortController()];
     during['charge'] = charge.run as never;
-    const paying = open().pay('tea', { key: 'k', signal: stop.signal }).catch(verdictOf);
+    const paying = failureOf(open().pay('tea', { key: 'k', signal: stop.signal }));
     await charge.started();
     stop.abort();
-    await paying;
+    expect(await failureOf(open().pay('tea', { key: 'k', timeoutMs: 3_000 }))).toEqual([
+      'timeout',
+      undefined,
+    ]);
+    expect(await paying).toEqual(['aborted', undefined]);
     during['charge'] = undefined;
     expect([await open().pay('tea', { key: 'k', timeoutMs: 60_000 }), keysOf('tea charge')]).toEqual([
       'paid tea',
