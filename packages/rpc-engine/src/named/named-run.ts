@@ -1,4 +1,5 @@
 import type { FailoverReason, Host, Timer } from '@rserpool/pool-engine';
+import { runInContext } from '@rserpool/pool-engine/internal';
 import type { ExecutionContext } from '@rserpool/pool-engine/internal';
 import type {
   CallAttempt,
@@ -115,7 +116,9 @@ export class NamedRun implements CallObserver {
     );
     this.#writeAtMs = this.writes.hasLease ? host.nowMs() + renewalMs : Infinity;
     this.#session = owner.openSession(journal);
-    this.pending = this.#session.call({ ...order, page: order.page && { ...order.page, journal } }, this);
+    const withJournal = { ...order, page: order.page && { ...order.page, journal } };
+    // A later run begins in the context of whatever has ended the one before it.
+    this.pending = runInContext(this.context, () => this.#session.call(withJournal, this));
     this.#schedule();
   }
 

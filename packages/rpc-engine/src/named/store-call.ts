@@ -169,9 +169,11 @@ export abstract class StoreCall implements AccessOwner, CallHandle {
       else onAnswer({ result: 'result' in outcome ? outcome.result : undefined, verdict, cookie });
     };
     const { context } = this.observer;
-    session.call(
-      { ...question, ...limits, isByName: true, meta, maxDeliveryAttempts },
-      { ...(context && { context }), onVerdict: (given) => (verdict = given), onEnd },
+    runInContext(context, () =>
+      session.call(
+        { ...question, ...limits, isByName: true, meta, maxDeliveryAttempts },
+        { ...(context && { context }), onVerdict: (given) => (verdict = given), onEnd },
+      ),
     );
   }
 

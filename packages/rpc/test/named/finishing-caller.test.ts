@@ -150,3 +150,29 @@ test("a hook that reads the request's context never takes the finisher for the c
   await request.run('ann', () => route.session({ id: 'c1' }).order());
   expect([error.code, charged]).toEqual(['unfinished', ['ann']]);
 });
+
+test("each run of racing changes has its own request's context", async () => {
+  const request = new AsyncLocalStorage<string>();
+  class Cart {
+    lines: string[] = [];
+    async add(user: string, call: Call): Promise<void> {
+      this.lines.push(await call.step('note', () => `${user} as ${request.getStore()}`));
+    }
+    read(): string[] {
+      return this.lines;
+    }
+  }
+  const options = {
+    pool: 'carts',
+    key,
+    store: new MemoryStore(),
+    owner: () => 'family',
+    log: () => undefined,
+  };
+  const routes = [1, 2].map(() => handler(Cart, { ...options, methods: ['add', 'read'] }));
+  for (const route of routes) onTestFinished(() => route.drain(0));
+  const users = ['ann', 'bob', 'cy', 'dee', 'ed', 'flo'];
+  const cartOf = (index: number) => routes[index % 2]?.session({ id: 'c1' });
+  await Promise.all(users.map(async (user, index) => request.run(user, () => cartOf(index)?.add(user))));
+  expect((await cartOf(0)?.read())?.sort()).toEqual(users.map((user) => `${user} as ${user}`));
+});
