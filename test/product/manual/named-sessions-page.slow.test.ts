@@ -3,11 +3,13 @@ import { lacks } from '@rserpool/testkit/needs';
 import { missingPostgres } from '@rserpool/testkit/postgres';
 import {
   type Call,
+  CallError,
   connect,
   deleteSession,
   resealSession,
   silent,
   type Store,
+  sweep,
   unfinished,
 } from 'rserpool/rpc';
 import { testPool } from 'rserpool/rpc/testing';
@@ -18,9 +20,9 @@ import { evaluate, examples } from './page-examples.ts';
 
 const page = 'rpc/named-sessions.md';
 
-/** Runs the first example below a heading. @param result an expression that is evaluated after it */
-function run<Result>(heading: string, names: object, result = ''): Promise<Result> {
-  const [code] = examples(page, heading);
+/** Runs an example below a heading. @param result an expression that is evaluated after it */
+function run<Result>(heading: string, names: object, result = '', index = 0): Promise<Result> {
+  const code = examples(page, heading)[index];
   return (evaluate(`async () => { ${code} return ${result}; }`, names) as () => Promise<Result>)();
 }
 
@@ -57,9 +59,9 @@ test.skipIf(lacks(missingPostgres()))('the sweep of a key rotation reaches every
   const chatsWith = (key: string) => chatsOn(store, () => undefined, { key });
   const before = await chatsWith(oldKey);
   for (const id of ids) await before.session({ id }).add(id);
-  const [sweep = ''] = examples(page, 'Key rotation');
+  const [loop = ''] = examples(page, 'Key rotation');
   const names = { db, resealSession, chats: await chatsWith(`${newKey},${oldKey}`) };
-  await (evaluate(`async () => { ${sweep.replaceAll('chats/', 'test/')} }`, names) as () => Promise<void>)();
+  await (evaluate(`async () => { ${loop.replaceAll('chats/', 'test/')} }`, names) as () => Promise<void>)();
   const after = await chatsWith(newKey);
   expect(await Promise.all(ids.map((id) => after.session({ id }).history()))).toEqual(ids.map((id) => [id]));
 });
@@ -84,7 +86,7 @@ test.skipIf(lacks(missingPostgres()))(
       around: (call, next) => ((call.meta['user'] = 'max'), next()),
     });
     onTestFinished(() => manager.close());
-    await run('Unfinished calls', { unfinished, chat: manager.session({ id: 'c' }) });
+    await run('Unfinished calls', { unfinished, chat: manager.session({ id: 'c' }) }, '', 1);
     expect(await chat.history(undefined, as('ann'))).toEqual(['hi']);
   },
 );
@@ -96,11 +98,60 @@ test.skipIf(lacks(missingPostgres()))(
     const Chat = await run<new () => { forget(): void }>('Deleting a session', { deleteSession }, 'Chat');
     await using chats = await testPool(Chat, { methods: ['forget'], store, log: silent });
     await chats.session({ id: 'c' }).forget();
-    const [, start = ''] = /Its value begins with `(.*?)`/.exec(readPage(`docs/${page}`)) ?? [];
+    const [, start = ''] = /value begins with `(.*?)`/.exec(readPage(`docs/${page}`)) ?? [];
     const { rows } = await db.query<{ value: string }>('SELECT value FROM sessions');
     expect([start.length > 0, rows.map(({ value }) => value.slice(0, start.length))]).toEqual([
       true,
       [start],
     ]);
+  },
+);
+
+test.skipIf(lacks(missingPostgres()))('the sweep finishes the calls that nobody touches', async () => {
+  const { store } = await postgresStore();
+  let isDown = true;
+  const chats = await chatsOn(store, () => (isDown ? Promise.reject(new Error('down')) : undefined));
+  await chats.session({ id: 'idle' }).add('old');
+  await expect(chats.session({ id: 'c' }).ask('hi')).rejects.toMatchObject({ code: 'unfinished' });
+  isDown = false;
+  const swept = await run('Unfinished calls', { sweep, chats, serviceToken: 't' }, '[finished, failed]');
+  expect([swept, await chats.session({ id: 'c' }).history()]).toEqual([[['c'], []], ['hi']]);
+});
+
+test.skipIf(lacks(missingPostgres()))(
+  'a transfer counts once after a late retry, and refunds a refusal',
+  async () => {
+    const { store } = await postgresStore();
+    class Wallet {
+      cents = 100;
+      add(cents: number, call: Call): number {
+        if (cents > 0 && call.meta['session.id'] === 'closed')
+          throw new CallError('closed-account', 'Closed.');
+        return (this.cents += cents);
+      }
+    }
+    await using pool = await testPool(Wallet, { methods: ['add'], store, log: silent });
+    let losesAnswer = true;
+    const wallets = {
+      session: ({ id }: { id: string }) => ({
+        async add(cents: number, options: object): Promise<void> {
+          await pool.session({ id }).add(cents, options);
+          if (id === 'shop' && losesAnswer) throw new Error('connection reset');
+        },
+      }),
+    };
+    type Transfer = new () => { run(order: { from: string; to: string; cents: number }): Promise<void> };
+    const Transfer = await run<Transfer>('Guarantees', { wallets }, 'Transfer');
+    await using transfers = await testPool(Transfer, { methods: ['run'], store, log: silent });
+    const transfer = (to: string) =>
+      transfers.session({ id: `to ${to}` }).run({ from: 'ann', to, cents: 30 }, { key: to });
+
+    await expect(transfer('shop')).rejects.toMatchObject({ unfinished: true });
+    losesAnswer = false;
+    for (let sale = 0; sale < 150; sale++) await pool.session({ id: 'shop' }).add(1, { key: `sale ${sale}` });
+    await transfer('shop');
+    await expect(transfer('closed')).rejects.toMatchObject({ code: 'closed-account' });
+    const balances = ['ann', 'shop', 'closed'].map((id) => pool.session({ id }).add(0));
+    expect(await Promise.all(balances)).toEqual([70, 280, 100]);
   },
 );
