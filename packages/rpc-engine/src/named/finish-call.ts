@@ -1,4 +1,3 @@
-import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import type { CallObserver, CallOrder, CallOutcome } from '../client/call-order.ts';
 import { randomName } from '../server/session-history.ts';
@@ -12,22 +11,9 @@ import type { FoundCall } from './upkeep-call.ts';
 
 /**
  * `$finish`: resumes the session's call with steps if nobody runs it, and drops its answer. The hooks get this caller's `meta`, and decide
- * whether it may. The result says whether the call has ended, and is false if there was none to finish.
+ * whether it may. The result says whether the call has ended, and is false if there was none to finish. If this is cancelled, that call goes on.
  */
 export class FinishCall extends StoreCall {
-  blocks(): boolean {
-    return false;
-  }
-
-  /** The call that it has resumed goes on. */
-  cancel(): void {
-    this.fail(callFailures.withdrawn);
-  }
-
-  stop(): void {
-    this.cancel();
-  }
-
   protected decide(): void {
     const { open } = this.access.entry;
     if (open === undefined || !isFinishable(open, this.nowMs)) return this.end({ result: false });

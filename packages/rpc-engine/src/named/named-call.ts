@@ -85,7 +85,7 @@ export class NamedCall extends DecidingCall implements RunOwner {
     return super.obstacle ?? this.#run?.obstacle;
   }
 
-  /** What a cancelled call still changes must count before the session's next call, but that does not wait for a running step. */
+  /** Whether a later call of its session object waits. What a cancelled call still changes must count first, unless a step is running. */
   blocks(later: StoreCall): boolean {
     if (!this.isCancelled) return later instanceof NamedCall && !this.isStream && !this.isUnattended;
     const pending = this.#run?.pending;
@@ -118,7 +118,7 @@ export class NamedCall extends DecidingCall implements RunOwner {
     return run.pending.isFinished || run.pending.wouldDepart(isStream);
   }
 
-  stop(asked: number | undefined, reason?: 'cancelled' | 'timeout'): void {
+  override stop(asked?: number, reason?: 'cancelled' | 'timeout'): void {
     if (this.isCancelled || this.progress === 'ended') return;
     if (asked === undefined && this.#mustFinish) return this.#leaveCaller(outcomeWaitMs);
     const run = this.#run;
@@ -136,7 +136,7 @@ export class NamedCall extends DecidingCall implements RunOwner {
   }
 
   /** Nobody waits for it any more. A stream with steps stays unfinished. */
-  cancel(_asked?: undefined, reason?: 'cancelled' | 'timeout'): void {
+  override cancel(_asked?: undefined, reason?: 'cancelled' | 'timeout'): void {
     if (this.#mustFinish) return this.#leaveCaller(outcomeWaitMs);
     const run = this.#run;
     this.interruption ??= 'cancelled';

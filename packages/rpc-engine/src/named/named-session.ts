@@ -91,8 +91,9 @@ export class NamedSession implements CallHome {
   pump(): void {
     for (const [index, call] of this.#calls.entries()) {
       if (call.progress !== 'queued') continue;
-      const blocking = this.#calls.slice(0, index).filter((earlier) => earlier.blocks(call));
-      for (const earlier of blocking) if (earlier instanceof NamedCall) earlier.giveWay();
+      const methodCalls = this.#calls.slice(0, index).filter((earlier) => earlier instanceof NamedCall);
+      const blocking = methodCalls.filter((earlier) => earlier.blocks(call));
+      for (const earlier of blocking) earlier.giveWay();
       if (blocking.length > 0 || this.#isClosed) return;
       call.begin();
     }

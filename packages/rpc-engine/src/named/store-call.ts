@@ -84,12 +84,13 @@ export abstract class StoreCall implements AccessOwner, CallHandle {
     return this.home.parts.wallClockMs();
   }
 
-  /** Whether a later call of the same session object has to wait for this one. */
-  abstract blocks(later: StoreCall): boolean;
+  cancel(): void {
+    this.fail(callFailures.withdrawn);
+  }
 
-  abstract cancel(asked?: undefined, reason?: 'cancelled' | 'timeout'): void;
-
-  abstract stop(asked: number | undefined, reason?: 'cancelled' | 'timeout'): void;
+  stop(): void {
+    this.cancel();
+  }
 
   /** Its turn has come. */
   begin(): void {

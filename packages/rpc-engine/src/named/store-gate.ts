@@ -11,6 +11,7 @@ const unreadEntryBytes = 1_500_000;
 const overloadAfterMs = 1_000;
 
 interface Entrant {
+  readonly call: object;
   readonly sinceMs: number;
   readonly begin: () => void;
 }
@@ -26,8 +27,8 @@ export class StoreGate {
   readonly #maxBytes: number;
   #openOperations = 0;
   /** The oldest first. Calls that have left stay until they are reached, but are not in `#waiting`. */
-  readonly #queue: object[] = [];
-  readonly #waiting = new Map<object, Entrant>();
+  readonly #queue: Entrant[] = [];
+  readonly #waiting = new Set<object>();
   readonly #bytesOf = new Map<object, number>();
   #heldBytes = 0;
 
@@ -47,8 +48,8 @@ export class StoreGate {
 
   /** @param begin may be called at once */
   enter(call: object, begin: () => void): void {
-    this.#waiting.set(call, { sinceMs: this.#host.nowMs(), begin });
-    this.#queue.push(call);
+    this.#waiting.add(call);
+    this.#queue.push({ call, sinceMs: this.#host.nowMs(), begin });
     this.#admit();
   }
 
@@ -66,18 +67,21 @@ export class StoreGate {
   }
 
   #admit(): void {
-    while (this.#openOperations < maxOpenOperations && this.#heldBytes < this.#maxBytes) {
-      const [oldest] = this.#waiting.values();
-      if (oldest === undefined) break;
+    for (;;) {
+      const oldest = this.#oldest();
+      const hasRoom = this.#openOperations < maxOpenOperations && this.#heldBytes < this.#maxBytes;
+      if (oldest === undefined || !hasRoom) return;
       const isOverloaded = this.#host.nowMs() - oldest.sinceMs >= overloadAfterMs;
-      const call = (isOverloaded ? this.#queue.pop() : this.#queue.shift()) ?? {};
-      const entrant = this.#waiting.get(call);
-      if (entrant === undefined) continue;
-      this.#waiting.delete(call);
+      const { call, begin } = (isOverloaded ? this.#queue.pop() : undefined) ?? oldest;
+      if (!this.#waiting.delete(call)) continue;
       this.hold(call, unreadEntryBytes);
-      entrant.begin();
+      begin();
     }
-    while (this.#queue[0] !== undefined && !this.#waiting.has(this.#queue[0])) this.#queue.shift();
+  }
+
+  #oldest(): Entrant | undefined {
+    while (this.#queue[0] !== undefined && !this.#waiting.has(this.#queue[0].call)) this.#queue.shift();
+    return this.#queue[0];
   }
 
   #counted<Value>(onEnd: (result: StoreResult<Value>) => void): (result: StoreResult<Value>) => void {

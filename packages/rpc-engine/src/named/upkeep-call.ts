@@ -1,6 +1,5 @@
 import type { Timer } from '@rserpool/pool-engine';
 import { abandonment, stepFields } from '../audit-log.ts';
-import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { sealMethod } from '../call-messages.ts';
 import type { CallOrder, CallOutcome } from '../client/call-order.ts';
@@ -43,18 +42,6 @@ export class UpkeepCall extends StoreCall {
   #isPermitted = false;
   /** Defined while it waits for the lease of an abandoned call to end. */
   #leaseTimer: Timer | undefined;
-
-  blocks(): boolean {
-    return false;
-  }
-
-  cancel(): void {
-    this.fail(callFailures.withdrawn);
-  }
-
-  stop(): void {
-    this.cancel();
-  }
 
   protected decide(): void {
     if (this.order.method === unfinishedMethod) this.#find();
