@@ -232,7 +232,11 @@ describe('Stop', () => {
     await chat.close();
     await until(() => signal.aborted);
     const found = await unfinished(open());
-    expect([await read, found?.isStopped, found?.isRunning]).toEqual([[expect.stringMatching(/^aborted/)], true, false]);
+    expect([await read, found?.isStopped, found?.isRunning]).toEqual([
+      [expect.stringMatching(/^aborted/)],
+      true,
+      false,
+    ]);
     expect([found && (await readAll(found.resume())).length, steps()]).toEqual([1, ['refund', 'refund']]);
   });
 
