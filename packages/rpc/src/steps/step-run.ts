@@ -79,7 +79,12 @@ export class StepRun implements ExecutorOwner, GateOwner {
     if (served.departure !== undefined && items === 0) log.onDeparture(served.departure);
     this.#cursor = new StreamCursor(served, journal, log, items);
     this.stopGate = new StopGate(context, this);
-    this.replayCheck = new ReplayCheck(context, this.#cursor, (cause) => this.halt(cause.message, cause));
+    this.replayCheck = new ReplayCheck(context, this.#cursor, (cause) => {
+      // A branch whose added step the Stop has prevented cannot reach its recorded ones.
+      const { preventedStep } = this.stopGate;
+      if (preventedStep === undefined) this.halt(cause.message, cause);
+      else this.haltAsStopped(preventedStep);
+    });
     this.executor = new StepExecutor(context, this.#cursor, moves, this);
   }
 

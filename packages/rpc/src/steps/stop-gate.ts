@@ -58,6 +58,10 @@ export class StopGate {
     return this.#runningGroups > 0 ? undefined : this.#openSteps.values().next().value;
   }
 
+  get preventedStep(): string | undefined {
+    return this.#prevented.values().next().value;
+  }
+
   /** What a prevented step rejects with. A handler that does not catch it has needed that step. */
   get preventedError(): Error {
     const text = 'The call was stopped, so this step does not start.';
@@ -141,7 +145,7 @@ export class StopGate {
       else if (!isReplaying && served.departure !== undefined) this.#limitWait(maxRunOnMs);
       return false;
     }
-    const [needed] = this.#prevented;
+    const needed = this.preventedStep;
     if (this.#leave !== undefined) {
       if (this.#beginCleanup('returning')) this.#leave();
       this.#leave = undefined;
