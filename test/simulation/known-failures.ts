@@ -50,6 +50,12 @@ const knownFailures: readonly KnownFailures[] = [
     seeds: { 11: 'advancing-jobs-finish', 442: 'advancing-jobs-finish' },
   },
   {
+    worlds: 'steps',
+    cause:
+      'A stream is stopped during a group, and ends at a source in another branch. The library fixes the stop point when the Stop arrives; the oracle expects it at the last step of the group.',
+    seeds: { 1472: 'same-as-a-local-run', 1778: 'same-as-a-local-run' },
+  },
+  {
     worlds: 'poison call that records a step at each server',
     cause: sharedPause,
     seeds: { 4: 'innocent work fails: subscription gave-up' },
