@@ -62,7 +62,7 @@ export class NamedSession implements CallHome {
     if (call.hasStoredSteps) this.#unfinished = call;
   }
 
-  /** The application has learnt that this call has succeeded after all, so the same call is then a new one. */
+  /** The application has got this call's result after all, so the same call is then a new one. */
   onReportedDone({ id }: NamedCall): void {
     if (this.#unfinished?.id === id) this.#unfinished = undefined;
     if (!this.knowsAsDone(id)) this.#done = [...this.#done, id].slice(-maxUnclaimedCalls);

@@ -25,7 +25,7 @@ export interface CallHome {
   readonly id: string;
   /** Whether this is the holder of one of the session's own calls. */
   has(holder: string): boolean;
-  /** Whether its application has learnt from `error.done` that the call with this id has succeeded. */
+  /** Whether its application has got the result of the call with this id, although that had gone on without it. */
   knowsAsDone(id: string): boolean;
   /** Another object for the same session, whose calls do not wait for those of this one. */
   sibling(): Pick<NamedSession, 'call' | 'upkeep'>;

@@ -17,7 +17,7 @@ import { CallError, endingOfGivenUp, errorOfCall, markUnfinished } from '../call
 import type { CallRequest } from './call-request.ts';
 import type { ClientCall } from '../calls/hooks.ts';
 import { rejectionOfSave } from './save-options.ts';
-import { onUnfinished, pendingOf, sendCall, tokenSessionOf } from './send-call.ts';
+import { onResultTaken, onUnfinished, pendingOf, sendCall, tokenSessionOf } from './send-call.ts';
 import { tokenOf } from './session-token.ts';
 
 export const longestTimerMs = 0x7fffffff; // 24 days; setTimeout fires at once beyond it
@@ -249,6 +249,9 @@ export class OutgoingCall implements CallObserver {
     this.#ended?.resolve(outcome);
     if (this.isFinished || doneOf(outcome) === true) this.#request.isUnfinished = false;
     if (this.#isSettled) return;
+    const { target, lastBegun } = this.#request;
+    if ('result' in outcome && lastBegun !== undefined && this.#handle === undefined)
+      onResultTaken(target, lastBegun.#handle);
     this.#settle('result' in outcome);
     if ('result' in outcome && this.#departure !== undefined) this.#result.reject(this.#departure);
     else if ('result' in outcome) this.#result.resolve(outcome.result);

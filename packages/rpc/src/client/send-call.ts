@@ -23,20 +23,24 @@ export function sendCall(
   );
 }
 
-/** The application is told that the call is unfinished. It may repeat the call, until it learns from `done` that this has succeeded. */
+/** The application is told that the call is unfinished, and may repeat it. */
 export function onUnfinished(
   { session }: CallTarget,
   handle: CallHandle | undefined,
   error: CallError,
 ): void {
   if (!(session instanceof NamedSession && handle instanceof NamedCall)) return;
-  const { done } = error;
-  const report = async (): Promise<boolean | undefined> => {
-    if ((await done) === true) session.onReportedDone(handle);
-    return done;
-  };
   session.onReportedUnfinished(handle);
-  Object.defineProperty(error, 'done', { get: report, configurable: true });
+  // Without a key, the same call counts as its repeat. A caller that knew it as done would mean a new one.
+  if (handle.order.key === undefined)
+    Object.defineProperty(error, 'done', {
+      value: error.done.then((isDone) => (isDone ? undefined : isDone)),
+    });
+}
+
+/** A hook's retry has got the result of this earlier try, which had gone on without its caller. */
+export function onResultTaken({ session }: CallTarget, handle: CallHandle | undefined): void {
+  if (session instanceof NamedSession && handle instanceof NamedCall) session.onReportedDone(handle);
 }
 
 export function pendingOf(handle: CallHandle | undefined): PendingCall | undefined {

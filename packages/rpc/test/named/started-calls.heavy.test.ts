@@ -21,7 +21,9 @@ describe('in Node', () => {
     during['charge'] = charge.run as never;
     await account.read();
     const options = how === 'a timeout' ? { timeoutMs: 1_500 } : { signal: stop.signal };
-    const paying = account.pay('tea', options).catch((thrown: unknown) => thrown as CallError);
+    const paying = account
+      .pay('tea', { ...options, key: 'k' })
+      .catch((thrown: unknown) => thrown as CallError);
     await charge.started();
     if (how === 'a signal') stop.abort();
     if (how === 'closing the session') await account.close();
@@ -98,21 +100,36 @@ describe('in Node', () => {
     expect([await open().pay('tea'), keysOf('tea charge')]).toEqual(['paid tea', 3]);
   });
 
-  test("once 'done' has been true, the same call is a new one", async () => {
+  test('a call without a key is not reported as done, and its repeat gets the result', async () => {
     const { open, during, keysOf } = await accountPool();
     const [charge, stop, account] = [new HeldStep(), new AbortController(), open()];
     during['charge'] = charge.run as never;
-    const paying = account
-      .pay('tea', { signal: stop.signal })
-      .catch((thrown: unknown) => thrown as CallError);
+    const paying = failureOf(account.pay('tea', { signal: stop.signal }));
     await charge.started();
     stop.abort();
     during['charge'] = undefined;
     charge.end();
-    expect(await ((await paying) as CallError).done).toBe(true);
-    await account.pay('tea');
-    await account.pay('tea');
-    expect([await account.read(), keysOf('tea charge')]).toEqual([['tea', 'tea', 'tea'], 3]);
+    expect([await paying, await account.read()]).toEqual([['aborted', undefined], ['tea']]);
+    expect([await account.pay('tea'), keysOf('tea charge')]).toEqual(['paid tea', 1]);
+    expect([await account.pay('tea'), keysOf('tea charge')]).toEqual(['paid tea', 2]);
+  });
+
+  test("once a hook's retry has got the result, the same call is a new one", async () => {
+    const { open, during, keysOf } = await accountPool();
+    const charge = new HeldStep();
+    during['charge'] = charge.run as never;
+    await open().read();
+    const account = open({
+      timeoutMs: 2_000,
+      around: (_, next) =>
+        next().catch(() => {
+          during['charge'] = undefined;
+          charge.end();
+          return next();
+        }),
+    });
+    expect([await account.pay('tea'), keysOf('tea charge')]).toEqual(['paid tea', 1]);
+    expect([await account.pay('tea'), keysOf('tea charge')]).toEqual(['paid tea', 2]);
   });
 
   test('a caller is not kept waiting by a hanging step, which its repeat starts again', async () => {
