@@ -166,14 +166,14 @@ export const namedMutations: readonly Mutation[] = [
   {
     name: 'repeat-removes-the-journal',
     broken: 'the parts of a journal are removed when a repeat takes its call over',
-    file: 'named/entry-access.ts',
+    file: 'named/stored-session.ts',
     from: 'open?.parts?.[0]?.[0] === firstWriter',
     to: 'open?.id === entry.open?.id',
   },
   {
     name: 'journal-stays',
     broken: 'the parts of a journal stay after its call',
-    file: 'named/entry-access.ts',
+    file: 'named/stored-session.ts',
     from: ': namesOfParts(open?.parts)',
     to: ': []',
   },

@@ -3,13 +3,20 @@ import type { Host, Timer } from '@rserpool/pool-engine';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { randomName } from '../server/session-history.ts';
-import type { HolderParts, StorePort } from './holder-parts.ts';
-import { namesOfParts, readParts } from './journal-parts.ts';
+import type { HolderParts, StorePort, StoreResult } from './holder-parts.ts';
+import { readParts } from './journal-parts.ts';
 import { callCountOf, maxEndedCalls } from './session-entry.ts';
 import type { CallCount, OpenCall, SessionEntry } from './session-entry.ts';
 import { forEachItem } from './store-operations.ts';
 import type { OnResult } from './store-operations.ts';
-import { callEntryNameOf, isLongCall, lengthOf, noSnapshot, StoredSession } from './stored-session.ts';
+import {
+  callEntryNameOf,
+  isLongCall,
+  lengthOf,
+  noSnapshot,
+  StoredSession,
+  unusedNames,
+} from './stored-session.ts';
 import type { Snapshot, Unreadable } from './stored-session.ts';
 
 const retryDelayMs = { min: 10, max: 500 };
@@ -48,6 +55,7 @@ export class EntryAccess {
   readonly #session: StoredSession;
   readonly #owner: AccessOwner;
   #snapshot = noSnapshot;
+  #isClosed = false;
   /** Watches an open operation, or ends the pause before a retry. Defined exactly while it is busy. */
   #timer: Timer | undefined;
   #outage: { readonly sinceMs: number; readonly text: string; readonly failures: number } | undefined;
@@ -167,7 +175,11 @@ export class EntryAccess {
     const startOver = (): void => this.#get(onReread);
     if (doubtBefore === 'none') this.#doubt = 'pending';
     this.#operate<Snapshot | undefined>(
-      (onResult) => this.#session.write(before, entry, tag, onResult),
+      (onResult) =>
+        this.#session.write(before, entry, tag, (result) => {
+          if (this.#isClosed) this.#cleanUpAfter(replaced, result);
+          else onResult(result);
+        }),
       (written) => {
         if (written === undefined) {
           if (doubtBefore === 'none') this.#doubt = 'refused';
@@ -189,11 +201,15 @@ export class EntryAccess {
 
   /** Nothing calls back any more. @param lastChange is tried once, without waiting for the outcome */
   close(lastChange?: EntryChange): void {
+    const before = this.#snapshot;
+    this.#isClosed = true;
     this.#timer?.cancel();
     this.#timer = undefined;
     const entry = lastChange?.(this.entry);
     if (entry === undefined) return;
-    this.#session.write(this.#snapshot, entry, randomName(this.#host), () => undefined);
+    this.#session.write(before, entry, randomName(this.#host), (result) =>
+      this.#cleanUpAfter([before], result),
+    );
   }
 
   #get(onRead: () => void): void {
@@ -219,15 +235,14 @@ export class EntryAccess {
     this.#parts.gate.hold(this.#owner, (state?.length ?? 0) + lengthOf(open?.journal ?? []));
   }
 
-  /** Removes the entries that only the earlier snapshots need. Any that stay are unreadable, since the journal's secret is gone. */
+  /** A write has outlasted its call. */
+  #cleanUpAfter(earlier: readonly Snapshot[], result: StoreResult<Snapshot | undefined>): void {
+    if ('value' in result && result.value !== undefined)
+      this.#remove(unusedNames(earlier, result.value), () => undefined);
+  }
+
   #removeUnused(earlier: readonly Snapshot[], onEnd: () => void): void {
-    const { entry, callEntry } = this.#snapshot;
-    // A repeat continues the parts under another id, so their first writer tells one journal from another.
-    const [firstWriter] = entry.open?.parts?.[0] ?? [];
-    const names = earlier.flatMap(({ entry: { open }, callEntry: used }) => [
-      ...(used === undefined || used.name === callEntry?.name ? [] : [used.name]),
-      ...(open?.parts?.[0]?.[0] === firstWriter ? [] : namesOfParts(open?.parts)),
-    ]);
+    const names = unusedNames(earlier, this.#snapshot);
     if (names.length === 0) return onEnd();
     const goOn = (): void => {
       if (this.#timer !== timer) return;
@@ -236,11 +251,16 @@ export class EntryAccess {
       onEnd();
     };
     const timer = (this.#timer = this.#host.setTimer(maxRemovalWaitMs, goOn));
+    this.#remove(names, goOn);
+  }
+
+  /** Any entries that stay are unreadable once their call has ended, since the journal's secret is gone. */
+  #remove(names: readonly string[], onEnd: () => void): void {
     const remove = (name: string, onResult: OnResult<unknown>): void => this.store.remove(name, onResult);
-    forEachItem([...new Set(names)], remove, (result) => {
+    forEachItem(names, remove, (result) => {
       if ('error' in result)
         this.#host.log('warn', 'journal not removed', { text: result.error, name: this.#session.name });
-      goOn();
+      onEnd();
     });
   }
 

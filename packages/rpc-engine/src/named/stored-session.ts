@@ -3,6 +3,7 @@
 // A long call writes often, but changes only `open` and `next`. Those then live in a call entry, so that the state is not written again.
 // The two entries still behave as one: a write that changes anything else first freezes the call entry, and then replaces the session's.
 import type { StorePort } from './holder-parts.ts';
+import { namesOfParts } from './journal-parts.ts';
 import { decodeEntry, encodeEntry, encodeSideEntry, noEntry } from './session-entry.ts';
 import type { OpenCall, SessionEntry } from './session-entry.ts';
 import { unlessFailed } from './store-operations.ts';
@@ -36,6 +37,17 @@ export function isLongCall({ state, open }: SessionEntry): boolean {
 /** @param tag of the write to the session's entry that names it */
 export function callEntryNameOf(tag: string): string {
   return `#call/${tag}`;
+}
+
+/** @returns the entries that only the earlier snapshots need */
+export function unusedNames(earlier: readonly Snapshot[], { entry, callEntry }: Snapshot): string[] {
+  // A repeat continues the parts under another id, so their first writer tells one journal from another.
+  const [firstWriter] = entry.open?.parts?.[0] ?? [];
+  const names = earlier.flatMap(({ entry: { open }, callEntry: used }) => [
+    ...(used === undefined || used.name === callEntry?.name ? [] : [used.name]),
+    ...(open?.parts?.[0]?.[0] === firstWriter ? [] : namesOfParts(open?.parts)),
+  ]);
+  return [...new Set(names)];
 }
 
 export function lengthOf(segments: readonly string[]): number {
