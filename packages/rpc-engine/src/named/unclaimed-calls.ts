@@ -11,7 +11,9 @@ export function unclaimedLike(
   fingerprint: string | undefined,
   nowMs: number,
 ): UnclaimedCall[] {
-  return unclaimed.filter((call) => call.fingerprint === fingerprint && call.untilMs > nowMs);
+  return unclaimed.filter(
+    (call) => (call.fingerprint ?? fingerprint) === fingerprint && call.untilMs > nowMs,
+  );
 }
 
 export function withUnclaimed(

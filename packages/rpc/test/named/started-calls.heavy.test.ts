@@ -100,6 +100,15 @@ describe('in Node', () => {
     expect([await open().pay('tea'), keysOf('tea charge')]).toEqual(['paid tea', 3]);
   });
 
+  test('also if the session was deleted meanwhile', async () => {
+    const { open, during, keysOf } = await accountPool();
+    during['ship'] = down;
+    await open().pay('tea').catch(verdictOf);
+    during['ship'] = undefined;
+    await open().forget();
+    expect([await open().pay('tea').catch(verdictOf), keysOf('tea charge')]).toEqual(['duplicate-key', 1]);
+  });
+
   test('a call without a key is not reported as done, and its repeat gets the result', async () => {
     const { open, during, keysOf } = await accountPool();
     const [charge, stop, account] = [new HeldStep(), new AbortController(), open()];
