@@ -252,8 +252,8 @@ export interface AnswerDetails {
   readonly opens?: 'new' | 'held' | undefined;
   /** With `opens`: the journal belongs to the session's state. */
   readonly ofState?: boolean | undefined;
-  /** With a new journal in a named session: equal for calls with the same method and input, and tells nothing of either. */
-  readonly fingerprint?: string | undefined;
+  /** With a new journal in a named session: a MAC of the call's method and input under each state key, the current one first. */
+  readonly fingerprints?: readonly string[] | undefined;
   /** In `journal`: the handler waits for `held`, and for `take` with this many items. */
   readonly awaits?: number | undefined;
   /** With `awaits`: `held` has to cover all segments so far. */
@@ -380,7 +380,7 @@ function isReply(head: Fields): head is Fields & CallReply {
         isCount(head['state']) &&
         isMaybe(head['history'], isHistoryName) &&
         isMaybe(head['resume'], isText) &&
-        isMaybe(head['fingerprint'], isText) &&
+        isList(head['fingerprints'] ?? [], isText) &&
         isList(head['movedKeys'] ?? [], isText) &&
         isMaybe(head['status'], isStatus)
       );

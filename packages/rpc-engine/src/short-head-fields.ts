@@ -81,7 +81,7 @@ const answerForms: FieldForms<Answer> = {
   delayed: 'json',
   verdict: 'json',
   movedKeys: 'json',
-  fingerprint: 'json',
+  fingerprints: 'json',
   finished: 'json',
 };
 

@@ -102,7 +102,7 @@ export interface CallObserver {
   /** The session's state has changed before the call's end, by the defaults of new fields. */
   onCommit?(): void;
   /** The call has steps, and its journal has begun or grown. If this cancels the call, no further step starts. */
-  onJournal?(opens?: 'new' | 'held', fingerprint?: string): void;
+  onJournal?(opens?: 'new' | 'held', fingerprints?: readonly string[]): void;
   /** The server or the quarantine begins or ends a wait during which the default timeout must not fire. */
   onTimeoutHold?(isHeld: boolean): void;
   /** What a Stop would meet has changed. */

@@ -493,7 +493,7 @@ export class PendingCall implements CallHandle {
   }
 
   onJournal({
-    head: { opens, awaits, awaitsAll, idleAt, delayed, fingerprint },
+    head: { opens, awaits, awaitsAll, idleAt, delayed, fingerprints },
     encoded,
   }: Received<Answer>): void {
     const { journal } = this;
@@ -508,7 +508,7 @@ export class PendingCall implements CallHandle {
       if (!journal.add(encoded)) this.#link?.abort('misbehaved');
       else if (++this.#recordsHere > 1) this.#serverLosses?.rule.onProgress('output');
     }
-    if ((encoded ?? opens) !== undefined) this.observer.onJournal?.(opens, fingerprint);
+    if ((encoded ?? opens) !== undefined) this.observer.onJournal?.(opens, fingerprints);
     this.#sendSegments();
     if (delayed === true) this.observer.onStepDelayed?.();
     if (awaits === undefined) return;

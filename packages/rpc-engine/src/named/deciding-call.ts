@@ -128,8 +128,8 @@ export abstract class DecidingCall extends StoreCall implements Writer, QueuedWr
   }
 
   /** @returns the call that this one may be the repeat of, although its caller has not got that one's answer */
-  findUnclaimed(fingerprint: string | undefined): UnclaimedCall | undefined {
-    const calls = unclaimedLike(this.access.entry, fingerprint, this.nowMs);
+  findUnclaimed(fingerprints: readonly string[]): UnclaimedCall | undefined {
+    const calls = unclaimedLike(this.access.entry, fingerprints, this.nowMs);
     return calls.find(({ id }) => !this.home.knowsAsDone(id));
   }
 

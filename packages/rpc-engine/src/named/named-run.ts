@@ -56,7 +56,7 @@ export interface RunOwner extends Writer, Pick<StoreCall, 'order' | 'observer' |
   readonly isHandedOver: boolean;
   /** Another change of the session waits, in this holder or another. */
   readonly isAwaited: boolean;
-  findUnclaimed(fingerprint: string | undefined): UnclaimedCall | undefined;
+  findUnclaimed(fingerprints: readonly string[]): UnclaimedCall | undefined;
   /** The run is about to change the state. @returns false if another change in this holder goes first */
   joinWriters(): boolean;
   /** The handler asks for its first step, which has not started. */
@@ -91,7 +91,7 @@ export class NamedRun implements CallObserver {
   #verdict: Verdict | undefined;
   #sealedAnswer: string | undefined;
   #movedKeys: readonly string[] = [];
-  #fingerprint: string | undefined;
+  #fingerprints: readonly string[] = [];
   readonly #journal: RunJournal;
   #storedSegments: number;
   readonly #deliveries: Delivery[] = [];
@@ -192,8 +192,8 @@ export class NamedRun implements CallObserver {
     if (this.#deliveries.length > 0) this.#writeWithin(0);
   }
 
-  onJournal(opens: 'new' | 'held' | undefined, fingerprint?: string): void {
-    this.#fingerprint ??= fingerprint;
+  onJournal(opens: 'new' | 'held' | undefined, fingerprints = this.#fingerprints): void {
+    this.#fingerprints = fingerprints;
     if (opens === 'new') this.#itemsBeforeSteps = this.pending.position.items;
     if (opens === 'new' && this.#isAheadOfReader) this.onAwaitsReader();
     if ((this.pending.journal?.segments.length ?? 0) > this.#storedSegments) this.#writeWithin(batchMs);
@@ -318,8 +318,8 @@ export class NamedRun implements CallObserver {
     const { journal, stepStatus, endsAtDeparture } = this.pending;
     const { order } = this.#owner;
     const hasClaim = this.writes.claim === 'held';
-    const origin = { fingerprint: this.#fingerprint, isKeyless: order.key === undefined || undefined };
-    const unclaimed = !hasClaim && origin.isKeyless && this.#owner.findUnclaimed(origin.fingerprint);
+    const origin = { fingerprint: this.#fingerprints[0], isKeyless: order.key === undefined || undefined };
+    const unclaimed = !hasClaim && origin.isKeyless && this.#owner.findUnclaimed(this.#fingerprints);
     if (unclaimed) return this.#end({ type: 'may-repeat', unclaimed });
     if (!this.#mayWrite) return onEnd(false);
     const progress = {

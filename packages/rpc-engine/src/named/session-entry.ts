@@ -52,8 +52,7 @@ export type JournalParts = readonly (readonly [writer: string, count: number])[]
 /** A call without a key that has succeeded without its caller. */
 export interface UnclaimedCall {
   readonly id: string;
-  /** Undefined after a deletion, which changes all fingerprints. Any call without a key may then be its repeat. */
-  readonly fingerprint?: string;
+  readonly fingerprint: string;
   readonly untilMs: number;
 }
 
@@ -178,11 +177,9 @@ export function withOpenDropped(entry: SessionEntry, holder: string, atMs: numbe
 
 /** The ids of ended calls stay, or a late retry of one would bring the session back. */
 export function withStateDeleted(entry: SessionEntry): SessionEntry {
-  const unclaimed = entry.unclaimed?.map(({ id, untilMs }) => ({ id, untilMs }));
   return {
     ...entry,
     state: null,
-    unclaimed,
     ended: entry.ended.map((call) => ({ ...call, answer: undefined })),
   };
 }

@@ -8,12 +8,10 @@ export const maxUnclaimedCalls = 64;
 
 export function unclaimedLike(
   { unclaimed = [] }: SessionEntry,
-  fingerprint: string | undefined,
+  fingerprints: readonly string[],
   nowMs: number,
 ): UnclaimedCall[] {
-  return unclaimed.filter(
-    (call) => (call.fingerprint ?? fingerprint) === fingerprint && call.untilMs > nowMs,
-  );
+  return unclaimed.filter((call) => fingerprints.includes(call.fingerprint) && call.untilMs > nowMs);
 }
 
 export function withUnclaimed(

@@ -87,9 +87,10 @@ export function claimNewJournal(claimant: Claimant): Journal | CallFailure {
       secret,
     },
   });
-  const fingerprint =
-    session.named && session.history?.fingerprint(JSON.stringify([call.method, inputDigest]));
-  journal.begin({ ofState: kept !== undefined, fingerprint }, preface);
+  const fingerprints =
+    session.named &&
+    link.options.ciphers?.macsOf(JSON.stringify(['repeat', session.named.id, call.method, inputDigest]));
+  journal.begin({ ofState: kept !== undefined, fingerprints }, preface);
   if (kept === undefined) journal.claim(identity.owner);
   return journal;
 }

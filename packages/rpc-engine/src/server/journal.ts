@@ -151,7 +151,7 @@ export class Journal {
    * The first segment may be empty: the caller must know that the call has steps before one of them runs.
    * @param preface one line in front of the first entry, which a replay skips
    */
-  begin(details: Pick<AnswerDetails, 'ofState' | 'fingerprint'>, preface = ''): void {
+  begin(details: Pick<AnswerDetails, 'ofState' | 'fingerprints'>, preface = ''): void {
     this.#unsent = preface;
     this.#opening = { opens: 'new', ...details };
   }

@@ -32,6 +32,8 @@ export interface JournalCiphers {
   ofSecret(secret: string): JournalCipher;
   /** Made of the pool's keys and the call's name. @returns why not, if the server has no key */
   ofCall(name: string): JournalCipher | string;
+  /** One for each of the pool's keys. They tell nothing of the text. */
+  macsOf(text: string): string[];
 }
 
 export interface CallServerOptions {

@@ -7,6 +7,7 @@ import { messageOf } from '@rserpool/runtime';
 const formatVersion = Uint8Array.of(1);
 const nonceBytes = 12;
 const tagBytes = 16;
+const macBytes = 12;
 const noBytes = new Uint8Array(0);
 
 /** @param poolKeys the first one seals; throws if there is none that may be used */
@@ -17,6 +18,7 @@ export function journalCiphers(pool: string, poolKeys: () => readonly Uint8Array
       .digest();
   return {
     ofSecret: (secret) => cipherOf([derive(secret)]),
+    macsOf: (text) => poolKeys().map((key) => derive(key, text).toString('base64', 0, macBytes)),
     ofCall(name) {
       try {
         return cipherOf(poolKeys().map((key) => derive(key, name)));

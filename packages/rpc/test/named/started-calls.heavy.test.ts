@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CallError, unfinished } from 'rserpool/rpc';
 import { unfinished as unfinishedInPage } from 'rserpool/rpc/browser';
 import { describe, expect, test, vi } from 'vitest';
-import { failureOf } from '../calls-world.ts';
+import { failureOf, key } from '../calls-world.ts';
 import { HeldStep, readAll, until, verdictOf } from '../steps/stop-support.ts';
 import { accountPool, as } from './accounts.ts';
 import { chatSite } from './chat-site.ts';
@@ -100,12 +100,14 @@ describe('in Node', () => {
     expect([await open().pay('tea'), keysOf('tea charge')]).toEqual(['paid tea', 3]);
   });
 
-  test('also if the session was deleted meanwhile', async () => {
-    const { open, during, keysOf } = await accountPool();
+  test('also if the session was deleted and the state key replaced meanwhile', async () => {
+    const { open, during, keysOf, replace } = await accountPool();
     during['ship'] = down;
     await open().pay('tea').catch(verdictOf);
     during['ship'] = undefined;
     await open().forget();
+    await replace('abort', { key: `${'cd'.repeat(32)},${key}` });
+    expect(await open().pay('milk')).toBe('paid milk');
     expect([await open().pay('tea').catch(verdictOf), keysOf('tea charge')]).toEqual(['duplicate-key', 1]);
   });
 

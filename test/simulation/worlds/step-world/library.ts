@@ -64,6 +64,7 @@ export function serviceOf(
       maxTokenAgeMs: Infinity,
     },
     ciphers: {
+      ...ciphers,
       ofSecret: (secret: string) => watched(ciphers.ofSecret(secret)),
       ofCall(name: string) {
         const cipher = ciphers.ofCall(name);
