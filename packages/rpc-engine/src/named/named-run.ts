@@ -307,8 +307,9 @@ export class NamedRun implements CallObserver {
     return toBase64(cookie);
   }
 
+  /** A call that has taken the next turn while it waited for an open one goes first, since the first in the queue yields to that turn. */
   get #mayWrite(): boolean {
-    return this.#owner.joinWriters() || this.writes.claim === 'held';
+    return this.#owner.joinWriters() || this.writes.hasLease;
   }
 
   #storeSteps(

@@ -70,6 +70,23 @@ describe('in Node', () => {
     charge.end();
   });
 
+  test('a call with the same input that has waited outside of the queue runs once more, not for ever', async () => {
+    let runs = 0;
+    const { holder, open, during, store } = await accountPool({ around: (_, next) => (runs++, next()) });
+    const [charge, client] = [new HeldStep(), holder()];
+    during['charge'] = charge.run as never;
+    const first = open().pay('tea');
+    await charge.started();
+    during['charge'] = undefined;
+    const second = client.session({ id: 'a1' }).pay('tea');
+    await until(() => store.written.some((value) => value.includes('"next"')));
+    const adding = client.session({ id: 'a1' }).add('milk');
+    await until(() => runs === 3);
+    await sleep(100);
+    charge.end();
+    expect([await first, await second, await adding, runs]).toEqual(['paid tea', 'paid tea', 3, 5]);
+  });
+
   test('a change does not finish a call whose method the hooks deny it', async () => {
     const { open, during, runs } = await accountPool({
       around(call, next) {
