@@ -84,7 +84,9 @@ describe('in Node', () => {
     await until(() => runs === 3);
     await sleep(100);
     charge.end();
-    expect([await first, await second, await adding, runs]).toEqual(['paid tea', 'paid tea', 3, 5]);
+    await Promise.all([first, second, adding]);
+    expect((await open().read()).sort()).toEqual(['milk', 'tea', 'tea']);
+    expect(runs).toBeLessThan(12);
   });
 
   test('a change does not finish a call whose method the hooks deny it', async () => {

@@ -154,7 +154,8 @@ export class JobCall {
     books.count(`error ${code}`);
     const isOwn = code === 'declined' || (code === 'failed' && job.isDoomed);
     // A resume can find that the call was stopped before its first step.
-    const mayBeWithdrawn = this.#found !== undefined || (job.order.method === 'count' && this.#hasStopped);
+    const mayBeWithdrawn =
+      this.#found !== undefined || (job.isStream && job.journals === 0 && this.#hasStopped);
     if (
       !isOwn &&
       !(code === 'withdrawn' && mayBeWithdrawn) &&

@@ -138,7 +138,9 @@ export class Person {
     if (this.isPage && order.method === 'chargeBack')
       this.#ledger.violation('pages-see-only-listed-methods', order, 'a page finds it');
     const isOrphan = !found.isRunning && order.repeater?.isDead === true && order.method !== 'ask';
-    if (isOrphan && draw.chance(0.5)) return this.#insist(order);
+    // The answer of `unfinished` may be old. Without a key, a call whose outcome is known would be a new one.
+    if (isOrphan && draw.chance(0.5) && (order.hasKey || order.outcome === undefined))
+      return this.#insist(order);
     if (found.isStopped && draw.chance(0.7))
       return this.isPage ? this.#discard(found) : found.abandon().then();
     if (this.isPage && draw.chance(0.3)) return this.#discard(draw.oneOf<FoundCall | Client>(found, session));
