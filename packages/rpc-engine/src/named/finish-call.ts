@@ -10,7 +10,7 @@ import { StoreCall } from './store-call.ts';
 import type { FoundCall } from './upkeep-call.ts';
 
 /**
- * `$finish`: resumes the session's call with steps if nobody runs it, and drops its answer. The hooks get this caller's `meta`, and decide
+ * `$finish`: resumes the session's call with steps if nobody runs it, and drops its answer. The hooks first decide, by this caller's `meta`,
  * whether it may. The result says whether the call has ended, and is false if there was none to finish. If this is cancelled, that call goes on.
  */
 export class FinishCall extends StoreCall {

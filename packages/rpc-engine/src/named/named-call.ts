@@ -7,7 +7,7 @@ import type { PendingCall } from '../client/pending-call.ts';
 import { graceMs } from '../server/client-link.ts';
 import type { CallTry } from './call-try.ts';
 import { DecidingCall } from './deciding-call.ts';
-import { repeatsUnclaimed } from './named-failures.ts';
+import { isFromApplication, repeatsUnclaimed } from './named-failures.ts';
 import { NamedRun } from './named-run.ts';
 import type { RunEnd, RunOwner } from './named-run.ts';
 import { orderOfRun } from './run-order.ts';
@@ -234,7 +234,7 @@ export class NamedCall extends DecidingCall implements RunOwner {
       );
     const { outcome, verdict, open } = end;
     this.isFinished = pending?.isFinished === true;
-    this.wasRejected = verdict === undefined && 'failure' in outcome && outcome.failure.isReply === true;
+    this.wasRejected = verdict === undefined && 'failure' in outcome && isFromApplication(outcome.failure);
     this.hasChanged = verdict === 'changed' || verdict === 'deleted';
     this.isOpen &&= !this.isFinished;
     if (verdict === undefined || open === undefined || this.isOpen || this.isFinished) this.end(outcome);

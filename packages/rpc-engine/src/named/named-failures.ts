@@ -69,6 +69,13 @@ export function isBlocked({ code, data }: CallFailure): boolean {
   );
 }
 
+const libraryCodes: readonly string[] = [...Object.values(callFailures), 'timeout'];
+
+/** Whether the application's code at a server has thrown this. A server that is busy or late says nothing about the caller. */
+export function isFromApplication({ code, isReply }: CallFailure): boolean {
+  return isReply === true && (code === callFailures.failed || !libraryCodes.includes(code));
+}
+
 export function repeatsUnclaimed(method: string): CallFailure {
   const message = `${method}: a call with the same input has succeeded after its caller had gone, and this one may be its repeat, so no step has run. Read the state. For a new operation, pass a 'key', or wait a minute.`;
   return { code: callFailures.duplicateKey, message, data: { first: 'succeeded' } };

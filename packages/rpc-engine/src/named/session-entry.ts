@@ -177,11 +177,7 @@ export function withOpenDropped(entry: SessionEntry, holder: string, atMs: numbe
 
 /** The ids of ended calls stay, or a late retry of one would bring the session back. */
 export function withStateDeleted(entry: SessionEntry): SessionEntry {
-  return {
-    ...entry,
-    state: null,
-    ended: entry.ended.map((call) => ({ ...call, answer: undefined })),
-  };
+  return { ...entry, state: null, ended: entry.ended.map((call) => ({ ...call, answer: undefined })) };
 }
 
 export function encodeEntry(entry: SessionEntry, callEntry: string | undefined): string {

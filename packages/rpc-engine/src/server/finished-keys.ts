@@ -25,7 +25,7 @@ const stoppedMark = '...';
 const spentMark = '!!!';
 /** Such a call has compensated nothing, so it may run again with the same idempotency keys. The other kind of client would get other ones. */
 const repeatableMark = '~~~';
-/** The same for a call that has returned without a change. It may have refused, so a repeat must not take it for done. */
+/** Stands in place of the input's digest for a call that has returned without a change. It may have refused, so a repeat must not take it for done. */
 const unchangedMark = '===';
 /** A key that has left the state begins with a name of this length. */
 export const movedNameLength = 12;

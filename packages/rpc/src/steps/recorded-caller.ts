@@ -68,12 +68,11 @@ export function restoredMembers(
 
 /** The hooks have rejected this metadata. A step that passed it on would record the refusal of its provider as a result. */
 export function withoutCredentials(meta: CallMeta, onUnavailable: Finishing['onUnavailable']): CallMeta {
-  return new Proxy(meta, {
-    get: (_, name) =>
-      typeof name === 'string' && name !== sessionIdMeta && Object.hasOwn(meta, name)
-        ? onUnavailable(`meta.${name}`)
-        : (Reflect.get(meta, name) as unknown),
-  });
+  const rejected = { ...meta };
+  for (const name of Object.keys(meta))
+    if (name !== sessionIdMeta)
+      Object.defineProperty(rejected, name, { get: () => onUnavailable(`meta.${name}`) });
+  return rejected;
 }
 
 /** @returns the restored members that the method has changed in place */

@@ -42,6 +42,7 @@ async function interrupted(method: 'order' | 'stream', read: (call: HookedCall, 
   }
   const around: ServerHook = (call, next) => {
     const name = call.meta['user'] ?? '';
+    if (name === 'ann' && expired.has('busy')) throw new CallError('overloaded', 'Try later.');
     if (expired.has(name)) throw new CallError('signed-out', 'The login has expired.');
     Object.assign(call, { customer: { name }, row: Object.assign(new Database(), { name }), db });
     return login.run(name, next);
@@ -175,4 +176,12 @@ test("each run of racing changes has its own request's context", async () => {
   const cartOf = (index: number) => routes[index % 2]?.session({ id: 'c1' });
   await Promise.all(users.map(async (user, index) => request.run(user, () => cartOf(index)?.add(user))));
   expect((await cartOf(0)?.read())?.sort()).toEqual(users.map((user) => `${user} as ${user}`));
+});
+
+test('a busy server is not taken for a rejection of the first caller', async () => {
+  const { open, shipped, expired } = await interrupted('order', (_, login) => login);
+  expired.add('busy');
+  expect((await errorOf(open('office').note())).code).toBe('unfinished');
+  expired.clear();
+  expect([await open('office').note(), shipped]).toEqual([1, ['ann']]);
 });
